@@ -52,8 +52,8 @@ class ArchitectureTest {
             .that()
             .resideInAPackage("sfo.ops.iscsi")
             .and()
-            // a file is allocated once, when an operator makes the disk
-            .doNotBelongToAnyOf(sfo.ops.iscsi.AllocatedFiles.class)
+            // a file is allocated once, when an operator makes the disk; modules are loaded once in a boot
+            .doNotBelongToAnyOf(sfo.ops.iscsi.AllocatedFiles.class, sfo.ops.iscsi.LioModules.class)
             .should()
             .dependOnClassesThat()
             .belongToAnyOf(sfo.ops.exec.Exec.class);

@@ -42,7 +42,9 @@ final class AutoVerbs extends Menu {
     static final class Kinds {
         @Option(
                 names = "--snap",
-                description = "Read-only snapshots of the volume (btrfs: in .snapshots at its root; ZFS: of the pool).")
+                description =
+                        "Read-only snapshots of the volume (btrfs: in .snapshots at its root; ZFS: of the pool; others,"
+                                + " on our own mirror: images beside the volume's own).")
         boolean snap;
 
         @Option(

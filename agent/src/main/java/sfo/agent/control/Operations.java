@@ -78,9 +78,15 @@ public interface Operations {
     CompletionStage<Answer> createVolumes(
             Requests.NewVolumes volumes, Requests.Operator by, Consumer<Progress> progress);
 
-    /** What matches it is looked for no more. */
+    /** On the holder, which asks a controller of the domain for a machine account. */
+    CompletionStage<Answer> joinDomain(Requests.Join join, Requests.Operator by);
+
+    CompletionStage<Answer> leaveDomain(String group, Requests.Operator by);
+
+    /** Whether the kernel's server is to serve the group, or a program. */
     CompletionStage<Answer> byKernel(String group, KernelServer server, boolean wanted, Requests.Operator by);
 
+    /** What matches it is looked for no more. */
     CompletionStage<Answer> forgetPattern(String group, String pattern, Requests.Operator by);
 
     CompletionStage<Answer> volume(Requests.VolumeVerb verb, String group, String volume, Requests.Operator by);

@@ -195,6 +195,11 @@ final class Render {
         group.lease().ifPresent(lease -> table.row("lease", lease(lease)));
         group.former().ifPresent(former -> table.row("before", former(former)));
         group.volumes().forEach(v -> table.row("volume", v.name() + ", " + MirrorTable.size(v)));
+        group.domain()
+                .ifPresent(domain -> table.row(
+                        "domain",
+                        domain.realm() + " (" + domain.workgroup() + "), name servers "
+                                + String.join(", ", domain.nameServers())));
         if (!group.byKernel().isEmpty()) {
             table.row(
                     "served by the kernel",

@@ -75,6 +75,7 @@ public final class Words {
                 FailoverVerbs.Resolve.class,
                 LookVerbs.History.class,
                 ShareVerbs.class,
+                DomainVerbs.class,
                 TargetVerbs.class,
                 AutoVerbs.class,
                 CdpVerbs.class,

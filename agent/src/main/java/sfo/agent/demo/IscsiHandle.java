@@ -2,14 +2,15 @@ package sfo.agent.demo;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 
 /** A disk of an iSCSI target. */
 final class IscsiHandle extends QemuHandle {
     private final String url;
 
-    IscsiHandle(Sandbox client, String url, Path files, boolean flushes) {
-        super("iSCSI, disk in use since before", client, url, files, flushes, PACE);
+    IscsiHandle(Sandbox client, String url, Path files, boolean flushes, Duration pace) {
+        super("iSCSI, disk in use since before", client, url, files, flushes, pace);
         this.url = url;
     }
 

@@ -407,8 +407,13 @@ public final class NamespaceLab implements Lab {
      * @param flushes whether a write counts only once it was flushed; else as soon as the disk has said that it has it
      */
     public Workload iscsiClient(String iqn, int lun, boolean flushes) throws IOException {
+        return iscsiClient(iqn, lun, flushes, RecordWriter.PACE);
+    }
+
+    /** @param pace from the beginning of one record to that of the next */
+    public Workload iscsiClient(String iqn, int lun, boolean flushes, Duration pace) throws IOException {
         Path files = Files.createDirectories(folder.resolve("client").resolve("disk-" + lun));
-        return new IscsiHandle(client, "iscsi://" + ADDRESS + "/" + iqn + "/" + lun, files, flushes);
+        return new IscsiHandle(client, "iscsi://" + ADDRESS + "/" + iqn + "/" + lun, files, flushes, pace);
     }
 
     /** A command of the machine that has the switches, {@code br0} and {@code br1}; what it starts ends with the lab. */

@@ -26,9 +26,12 @@ import sfo.agent.control.Operations;
 import sfo.agent.rules.DefinitionRules;
 import sfo.agent.rules.GroupRules.Standing;
 import sfo.agent.rules.GroupViews;
+import sfo.agent.rules.Planner;
 import sfo.agent.rules.member.MemberRules;
 import sfo.agent.rules.member.Wish;
 import sfo.config.load.Settings;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Progress;
@@ -46,6 +49,7 @@ import sfo.protocol.model.Share;
 public final class AgentOperations implements Operations {
     private static final Duration LOOK = Duration.ofSeconds(3);
     private static final Duration BACKUP = Duration.ofSeconds(70);
+    private static final Duration JOIN = Duration.ofSeconds(60);
 
     private final AgentContext agent;
     private final GroupsPart part;
@@ -317,11 +321,72 @@ public final class AgentOperations implements Operations {
 
     @Override
     public CompletionStage<Answer> byKernel(String group, KernelServer server, boolean wanted, Operator by) {
-        return change(
+        UnaryOperator<GroupDefinition> change = d -> DefinitionRules.byKernel(d, server, wanted);
+        String done = server.word() + " is served by " + (wanted ? "the kernel" : "a program of the group's own");
+        return ifPossible(group, change, now -> change(group, change, done, by));
+    }
+
+    @Override
+    public CompletionStage<Answer> joinDomain(Requests.Join join, Operator by) {
+        String group = join.group();
+        UnaryOperator<GroupDefinition> change = d -> DefinitionRules.withDomain(d, join.domain());
+        return ifPossible(
                 group,
-                d -> DefinitionRules.byKernel(d, server, wanted),
-                server.word() + " is served by " + (wanted ? "the kernel" : "a program of the group's own"),
-                by);
+                change,
+                now -> part.runner()
+                        .blocking(() -> {
+                            Path state = Path.of(Planner.state(
+                                    now, volume -> mountPoint(group, volume).toString()));
+                            try {
+                                return change(group, change, part.host().join(join, state, Call.within(JOIN)), by);
+                            } catch (HostException e) {
+                                return CompletableFuture.completedFuture(Answer.of(
+                                        ExitCode.ROLLED_BACK,
+                                        "not joined, everything is served as before: " + e.getMessage()));
+                            }
+                        })
+                        .thenCompose(answer -> answer));
+    }
+
+    @Override
+    public CompletionStage<Answer> leaveDomain(String group, Operator by) {
+        String done = "group " + group
+                + " is a member of no domain; its machine account is still there, to be removed on a controller";
+        return change(group, DefinitionRules::withoutDomain, done, by);
+    }
+
+    /**
+     * Goes on if the change can be made here and now, makes sense, and no member lacks anything for it.
+     *
+     * @param next is given the group as it is before
+     */
+    CompletionStage<Answer> ifPossible(
+            String group,
+            UnaryOperator<GroupDefinition> change,
+            Function<GroupDefinition, CompletionStage<Answer>> next) {
+        return snapshot(group).thenCompose(s -> {
+            Optional<Answer> refused = notNow(group, s);
+            if (refused.isPresent()) {
+                return CompletableFuture.completedFuture(refused.get());
+            }
+            GroupDefinition now = s.state().definition().orElseThrow();
+            GroupDefinition then;
+            try {
+                then = change.apply(now);
+            } catch (IllegalArgumentException e) {
+                return CompletableFuture.completedFuture(Answer.of(ExitCode.USAGE, String.valueOf(e.getMessage())));
+            }
+            return survey(then.members()).thenCompose(surveys -> {
+                List<String> lacks = surveys.stream()
+                        .flatMap(survey -> DefinitionRules.lacks(then, survey).stream())
+                        .toList();
+                return lacks.isEmpty()
+                        ? next.apply(now)
+                        : CompletableFuture.completedFuture(Answer.refused(
+                                "nothing was changed: " + String.join("; ", lacks) + "; then type it again",
+                                List.of()));
+            });
+        });
     }
 
     @Override

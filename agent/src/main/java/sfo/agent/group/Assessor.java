@@ -33,7 +33,6 @@ import sfo.agent.rules.member.Assessment;
 import sfo.agent.rules.member.MemberRules;
 import sfo.agent.rules.member.Wish;
 import sfo.config.load.Settings;
-import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.FenceDevices;
 import sfo.ops.api.HostException;
@@ -114,7 +113,7 @@ final class Assessor {
                             seen.devices(),
                             seen.lacks(),
                             seen.startedAtBoot())));
-                    reasons.addAll(seen.accounts());
+                    reasons.addAll(seen.reasons());
                     return new Assessment(seen.group(), ask.from(), reasons, proof);
                 })
                 .thenCombine(fence, (assessed, flaw) -> {
@@ -165,13 +164,20 @@ final class Assessor {
             List<String> devices,
             List<String> startedAtBoot,
             List<String> lacks,
-            List<Reason> accounts) {
+            List<Reason> reasons) {
         Seen lacking(List<String> what) {
-            return new Seen(group, flaw, found, devices, startedAtBoot, what, accounts);
+            return new Seen(group, flaw, found, devices, startedAtBoot, what, reasons);
         }
 
         Seen warning(List<Reason> ofAccounts) {
-            return new Seen(group, flaw, found, devices, startedAtBoot, lacks, ofAccounts);
+            return new Seen(
+                    group,
+                    flaw,
+                    found,
+                    devices,
+                    startedAtBoot,
+                    lacks,
+                    Stream.concat(reasons.stream(), ofAccounts.stream()).toList());
         }
 
         Map<String, MirrorState> mirrors() {
@@ -217,13 +223,16 @@ final class Assessor {
         for (FailoverInterface slot : group.interfaces()) {
             slot.addresses().forEach(a -> travels.add(a.host()));
         }
-        List<String> devices = around.host().nics(Call.within(LOOK)).stream()
-                .map(NicView::device)
-                .toList();
+        List<NicView> nics = around.host().nics(Call.within(LOOK));
+        List<String> devices = nics.stream().map(NicView::device).toList();
+        List<Reason> taken = new ArrayList<>(ReadinessRules.addressesTaken(group, nics));
+        around.host()
+                .taken(group, Call.within(LOOK))
+                .forEach(it -> taken.add(ReadinessRules.taken(it.what(), it.mend())));
         Optional<String> flaw = newest.inventory().isPresent() || (ask.given() && newest.lacksGroup())
                 ? Optional.empty()
                 : Optional.of(newest.flaw());
-        return new Seen(group, flaw, found, devices, around.host().startedAtBoot(travels, pools), List.of(), List.of());
+        return new Seen(group, flaw, found, devices, around.host().startedAtBoot(travels, pools), List.of(), taken);
     }
 
     /** By volume. */
@@ -243,10 +252,7 @@ final class Assessor {
 
     /** What this host lacks, each once. */
     private List<String> lacks(GroupDefinition group) {
-        return around.host().adapters().stream()
-                .filter(adapter -> DefinitionRules.uses(group, adapter.kind().getSimpleName()))
-                .map(Adapter::lacks)
-                .flatMap(List::stream)
+        return around.host().lacks(plugin -> DefinitionRules.uses(group, plugin)).stream()
                 .map(lack -> lack.what() + ": " + lack.mend())
                 .distinct()
                 .toList();

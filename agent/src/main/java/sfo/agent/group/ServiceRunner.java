@@ -150,7 +150,7 @@ final class ServiceRunner {
     }
 
     private String snap(String group, AutoService service, Instant at) throws HostException {
-        Call call = Call.within(SHORT);
+        Call call = Call.within(LONG); // one of the mirror's may be a copy
         String name = AutoRules.snapshot(service, host.snapshots(group, service, call), at);
         host.snapshot(group, service, name, call);
         List<String> gone = AutoRules.expired(service, host.snapshots(group, service, call), at);

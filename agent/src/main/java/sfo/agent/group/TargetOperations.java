@@ -11,7 +11,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
-import sfo.agent.rules.DefinitionRules;
 import sfo.agent.rules.TargetRules;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -91,31 +90,8 @@ final class TargetOperations {
 
     private CompletionStage<Answer> served(
             String group, Function<GroupDefinition, Wanted> wanted, String done, Operator by) {
-        return operations.snapshot(group).thenCompose(s -> {
-            Optional<Answer> refused = operations.notNow(group, s);
-            if (refused.isPresent()) {
-                return CompletableFuture.completedFuture(refused.get());
-            }
-            GroupDefinition now = s.state().definition().orElseThrow();
-            Wanted target;
-            GroupDefinition then;
-            try {
-                target = wanted.apply(now);
-                then = target.in(now);
-            } catch (IllegalArgumentException e) {
-                return CompletableFuture.completedFuture(Answer.of(ExitCode.USAGE, String.valueOf(e.getMessage())));
-            }
-            return operations.survey(then.members()).thenCompose(surveys -> {
-                List<String> lacks = surveys.stream()
-                        .flatMap(survey -> DefinitionRules.lacks(then, survey).stream())
-                        .toList();
-                return lacks.isEmpty()
-                        ? serve(group, target, done, by)
-                        : CompletableFuture.completedFuture(Answer.refused(
-                                "nothing was changed: " + String.join("; ", lacks) + "; then type it again",
-                                List.of()));
-            });
-        });
+        return operations.ifPossible(
+                group, d -> wanted.apply(d).in(d), now -> serve(group, wanted.apply(now), done, by));
     }
 
     private CompletionStage<Answer> serve(String group, Wanted target, String done, Operator by) {

@@ -47,7 +47,9 @@ public final class AccountRules {
                 while (names.find()) {
                     String name = names.group(2) == null ? names.group(3) : names.group(2);
                     boolean isGroup = !names.group(1).isEmpty() || key.equals("force group");
-                    if (!name.contains("%")) { // a macro of Samba's
+                    // numbers of a domain's accounts follow from their SIDs, the same on every appliance
+                    boolean ofDomain = group.domain().isPresent() && name.contains("\\");
+                    if (!ofDomain && !name.contains("%")) { // a macro of Samba's
                         by.computeIfAbsent((isGroup ? "group " : "user ") + name, account -> new TreeSet<>())
                                 .add(share.name());
                     }

@@ -50,7 +50,7 @@ public final class AutoRules {
             throw new Invalid("auto-service", made.name(), "a name that group " + d.name() + " does not have yet");
         }
         Volume volume = d.volume(made.volume()).orElseThrow(() -> DefinitionRules.noVolume(d, made.volume()));
-        List<FileSystem> able = able(made);
+        List<FileSystem> able = able(made, volume);
         if (!able.contains(volume.fileSystem())) {
             throw new Invalid(
                     "volume",
@@ -74,10 +74,10 @@ public final class AutoRules {
         return OWN_CHECKSUMS.contains(volume.fileSystem());
     }
 
-    /** File systems that have what it takes. */
-    private static List<FileSystem> able(AutoService service) {
+    /** File systems that have what it takes; our own mirror takes snapshots of any. */
+    private static List<FileSystem> able(AutoService service, Volume volume) {
         return switch (service.kind()) {
-            case SNAP -> OWN_CHECKSUMS;
+            case SNAP -> volume.common().isEmpty() ? List.of(FileSystem.values()) : OWN_CHECKSUMS;
             case SCRUB -> List.of(FileSystem.values());
             case SYNC, TIER ->
                 switch (Destination.parse(service.destination()).kind()) {

@@ -14,6 +14,7 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Cidr;
+import sfo.protocol.model.Domain;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
@@ -154,6 +155,9 @@ public final class DefinitionRules {
         if (adapter.equals(Volume.NBD_PLUGIN)) {
             return false; // without it a volume is a file by FUSE
         }
+        if (adapter.equals(Domain.PLUGIN)) {
+            return group.domain().isPresent();
+        }
         for (KernelServer server : KernelServer.values()) {
             if (adapter.equals(server.plugin())) {
                 return group.byKernel().contains(server);
@@ -194,6 +198,28 @@ public final class DefinitionRules {
         Set<KernelServer> servers = new TreeSet<>(d.byKernel());
         boolean changed = wanted ? servers.add(server) : servers.remove(server);
         return changed ? d.withByKernel(List.copyOf(servers)) : d;
+    }
+
+    /** A member of that domain; one that is already may join again, for other name servers or a new machine account. */
+    public static GroupDefinition withDomain(GroupDefinition d, Domain domain) {
+        if (d.volumes().isEmpty()) {
+            throw new Invalid("group", d.name(), "one with a volume, for its machine account: sfo cdp create");
+        }
+        String realm = d.domain().orElse(domain).realm();
+        if (!realm.equals(domain.realm())) {
+            throw new Invalid(
+                    "realm",
+                    domain.realm(),
+                    realm + ", of which it is a member; or first: sfo domain leave " + d.name());
+        }
+        return d.withDomain(Optional.of(domain));
+    }
+
+    public static GroupDefinition withoutDomain(GroupDefinition d) {
+        if (d.domain().isEmpty()) {
+            throw new Invalid("group", d.name(), "one that is a member of a domain: sfo domain join");
+        }
+        return d.withDomain(Optional.empty());
     }
 
     private static boolean isForLease(String adapter) {
@@ -531,6 +557,10 @@ public final class DefinitionRules {
     }
 
     public static GroupDefinition withoutVolume(GroupDefinition d, String volume) {
+        if (d.domain().isPresent() && d.volumes().get(0).name().equals(volume)) {
+            throw new Invalid(
+                    "volume", volume, "one without the group's machine account; first: sfo domain leave " + d.name());
+        }
         List<String> shares = d.shares().stream()
                 .filter(s -> s.volume().equals(volume))
                 .map(s -> s.protocol() + " " + s.name())

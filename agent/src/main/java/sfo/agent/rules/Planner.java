@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
@@ -161,7 +162,7 @@ public final class Planner {
             return List.of();
         }
         String group = in.group().name();
-        String state = mountPoint(in, in.group().volumes().get(0).name()) + "/.sfo";
+        String state = state(in.group(), volume -> mountPoint(in, volume));
         Map<String, String> mounts = new TreeMap<>(in.mountPoints());
         List<String> answering = new ArrayList<>();
         List<Share> smb = of(in, Share.Protocol.SMB);
@@ -169,7 +170,8 @@ public final class Planner {
         String address = in.group().interfaces().get(0).addresses().get(0).host();
         // each is asked as soon as it runs: the client that asks takes as long as the other server to start
         if (!smb.isEmpty()) {
-            Resource server = new Resource.SmbServer(group, smb, mounts, state);
+            Resource server =
+                    new Resource.SmbServer(group, smb, mounts, state, in.group().domain());
             String started = add(steps, "servers.smb", Phase.SERVERS, server, base, 30_000);
             Resource asked = new Resource.AnsweringShares(group, smb, address);
             answering.add(add(steps, "verify.smb", Phase.VERIFY, asked, List.of(started), 30_000));
@@ -189,6 +191,11 @@ public final class Planner {
             answering.add(add(steps, "verify.iscsi", Phase.VERIFY, asked, List.of(started), 30_000));
         }
         return answering;
+    }
+
+    /** The folder where the servers of a group that has volumes keep what has to travel. */
+    public static String state(GroupDefinition group, UnaryOperator<String> mountPoints) {
+        return mountPoints.apply(group.volumes().get(0).name()) + "/.sfo";
     }
 
     /** Of the kernel's server, if that is wanted. An IPv6 address can't be listened at while its interface is down. */

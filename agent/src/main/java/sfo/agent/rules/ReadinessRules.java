@@ -12,6 +12,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import sfo.protocol.control.Views.DossierView;
 import sfo.protocol.control.Views.EvidenceView;
+import sfo.protocol.control.Views.NicView;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
@@ -98,6 +99,28 @@ public final class ReadinessRules {
                     Weight.BLOCKS,
                     "this host starts by itself what travels with the group: " + line,
                     "remove or disable that line"));
+        }
+        return reasons;
+    }
+
+    /** Something that the group needs is another's on this host, and stays so. */
+    public static Reason taken(String what, String mend) {
+        return new Reason("TAKEN-HERE", Weight.BLOCKS, what, mend);
+    }
+
+    /** Failover addresses that this host has itself, outside of any group host. */
+    public static List<Reason> addressesTaken(GroupDefinition group, List<NicView> nics) {
+        List<Reason> reasons = new ArrayList<>();
+        for (NicView nic : nics) {
+            for (String own : nic.addresses()) {
+                if (group.interfaces().stream()
+                        .flatMap(slot -> slot.addresses().stream())
+                        .anyMatch(address -> own.startsWith(address.host() + "/"))) {
+                    reasons.add(taken(
+                            "the failover address " + own + " is in use by this appliance itself, on " + nic.device(),
+                            "ip addr del " + own + " dev " + nic.device()));
+                }
+            }
         }
         return reasons;
     }

@@ -283,6 +283,16 @@ final class FakeOperations implements Operations {
     }
 
     @Override
+    public CompletionStage<Answer> joinDomain(Requests.Join join, Requests.Operator by) {
+        return act(join, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> leaveDomain(String g, Requests.Operator by) {
+        return act(g + " leaves its domain", by);
+    }
+
+    @Override
     public CompletionStage<Answer> byKernel(String g, KernelServer server, boolean wanted, Requests.Operator by) {
         return act(g + " " + server + " by kernel: " + wanted, by);
     }

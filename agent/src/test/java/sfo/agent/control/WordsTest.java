@@ -139,7 +139,14 @@ class WordsTest {
             target set g1 vm --remove 1             | take LUN 1 of           | -y
             target destroy g1 wm                    | "wm"                    | one of vm
             target destroy g1 vm                    | take away target vm     | -y
-            auto create g1 x --snap --at @daily --keep 3 | "tank"             | one with btrfs or zfs for a snap
+            domain join g1 corp --dns 10.0.0.1 --password /p | "corp"         | corp.example.com
+            domain join g1 corp.test --password /p  | name servers            | --dns
+            domain join g1 corp.test --dns dc1 --password /p | "dc1"          | literal
+            domain join g1 corp.test --dns 10.0.0.1 --password secret | "…"   | whole path
+            domain join g1 corp.test --dns 10.0.0.1 --password /p --user a%b | "a%…" | without a password
+            domain leave g1                         | no user of its domain   | -y
+            group set g1 --kernel smb               | "smb"                   | nfs or iscsi
+            group set g1 --kernel iscsi             | serves nothing yet      | vm
             auto create g1 x --sync --at @daily --to zfs://v/b/c | "tank"     | sfo cdp create --fs zfs
             auto create g1 x --at @daily            | expected one of         | --snap, --scrub, --sync and --tier
             auto create g1 x --sync --tier --at @daily | expected one of      | --sync and --tier

@@ -74,8 +74,10 @@ class AutoRulesTest {
     }
 
     @Test
-    void aSnapNeedsAFileSystemThatCanAndAScrubComparesBothSidesWhereItCannot() {
-        assertThatThrownBy(() -> AutoRules.with(Sample.group(), snap("s", 3, 0)))
+    void aSnapNeedsOurMirrorOrAFileSystemThatCanAndAScrubComparesBothSidesWhereItCannot() {
+        assertThat(AutoRules.with(Sample.group(), snap("s", 3, 0)).services()).hasSize(1);
+        GroupDefinition onSharedDisk = Sample.group().withVolumes(List.of(Sample.shared("tank")));
+        assertThatThrownBy(() -> AutoRules.with(onSharedDisk, snap("s", 3, 0)))
                 .isInstanceOf(Invalid.class)
                 .hasMessageContaining("xfs")
                 .hasMessageContaining("--fs btrfs");

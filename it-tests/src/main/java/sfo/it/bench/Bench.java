@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -44,6 +45,10 @@ public final class Bench implements Callable<Integer> {
 
     private static final double TICKS_PER_SECOND = 100;
 
+    private static final String OUTAGE = " shares: address outage, typed after 1 s";
+    /** By number of shares; with more Pacemaker takes minutes. */
+    private static final Map<Integer, Peer> PEERS = Map.of(1, Peer.KEEPALIVED, 10, Peer.PACEMAKER, 100, Peer.PACEMAKER);
+
     private enum Mode {
         namespaces,
         embedded
@@ -64,7 +69,7 @@ public final class Bench implements Callable<Integer> {
             paramLabel = "N",
             description =
                     "instead, and always in namespaces: failovers of groups with so many shares, half of them NFS and half"
-                            + " SMB, and a tenth as many disks")
+                            + " SMB, and a tenth as many disks; beside keepalived at 1, and Pacemaker at 10 and 100, where those are installed")
     private List<Integer> shares = List.of();
 
     @Option(
@@ -72,6 +77,12 @@ public final class Bench implements Callable<Integer> {
             description = "instead, and always in namespaces: the same work on mirrored volumes and on a plain file"
                     + " system; needs fio")
     private boolean disks;
+
+    @Option(
+            names = "--tickle",
+            description =
+                    "instead, and always in namespaces: how soon a client is back with its old connection reset, and without")
+    private boolean tickle;
 
     private final Map<String, Figure> figures = new LinkedHashMap<>();
 
@@ -98,6 +109,8 @@ public final class Bench implements Callable<Integer> {
             try (Disks lab = new Disks()) {
                 lab.measure(runs).forEach(figure -> figures.put(figure.name(), figure));
             }
+        } else if (tickle) {
+            tickles();
         } else if (shares.isEmpty()) {
             for (int run = 1; run <= runs; run++) {
                 System.err.println("demo " + run + " of " + runs);
@@ -109,6 +122,9 @@ public final class Bench implements Callable<Integer> {
             for (int run = 1; run <= runs; run++) {
                 System.err.println(count + " shares, " + run + " of " + runs);
                 shares(count);
+            }
+            if (PEERS.containsKey(count)) {
+                beside(PEERS.get(count), count);
             }
         }
         System.out.printf("%-52s %9s %-4s %8s %6s%n", "median of " + runs, "", "", disks ? "plain" : "limit", "ratio");
@@ -124,11 +140,50 @@ public final class Bench implements Callable<Integer> {
             add(count + " shares: command to its end", "ms", failover.command(), 0);
             add(count + " shares: command to first good I/O on the first", "ms", failover.first(), 0);
             add(count + " shares: command to first good I/O on the last", "ms", failover.last(), 5000);
+            add(count + OUTAGE, "ms", failover.outage(), 0);
             List<String> lost = lab.lost();
             if (!lost.isEmpty()) {
                 throw new IOException("writes lost: " + lost);
             }
         }
+    }
+
+    /** The peer's outage is the limit of ours. */
+    private void beside(Peer peer, int count) throws IOException, InterruptedException {
+        if (!peer.lacks().isEmpty()) {
+            System.err.println("not beside " + peer.word() + ": this machine lacks " + peer.lacks());
+            return;
+        }
+        String theirs = count + " resources of " + peer.word() + ": address outage";
+        for (int run = 1; run <= runs; run++) {
+            System.err.println(peer.word() + ", " + run + " of " + runs);
+            add(theirs, "ms", peer.outage(count), 0);
+        }
+        compare(count + OUTAGE, theirs);
+    }
+
+    /** The longer a client waits, the more seldom it tries by itself: each run's operator is later. */
+    private void tickles() throws IOException, InterruptedException {
+        String with = "command to first good I/O, with tickle ACKs";
+        String without = "command to first good I/O, without";
+        for (int run = 1; run <= runs; run++) {
+            for (String name : List.of(with, without)) {
+                Duration late = Duration.ofSeconds(5L * run);
+                System.err.println(name + ", typed after " + late.toSeconds() + " s");
+                try (ManyShares lab = new ManyShares(2, 0)) {
+                    if (name.equals(without)) {
+                        lab.withoutTickles();
+                    }
+                    add(name, "ms", lab.failover(late).first(), 0);
+                }
+            }
+        }
+        compare(with, without);
+    }
+
+    private void compare(String ours, String theirs) {
+        double other = Objects.requireNonNull(figures.get(theirs)).median();
+        figures.computeIfPresent(ours, (name, it) -> new Figure(name, it.unit(), it.runs(), other));
     }
 
     private void demo() throws IOException, InterruptedException {

@@ -31,8 +31,9 @@ public final class ManyShares implements AutoCloseable {
      * @param command until it ended
      * @param first from the command to the first good I/O on the first
      * @param last to that on the last
+     * @param outage for how long the address did not answer, from the power cut on
      */
-    public record Failover(double command, double first, double last) {}
+    public record Failover(double command, double first, double last, double outage) {}
 
     private final Exec exec = new Exec();
     private final NamespaceLab lab;
@@ -98,11 +99,29 @@ public final class ManyShares implements AutoCloseable {
         return Long.parseLong(Usage.agent(lab, "b").getFileName().toString());
     }
 
-    /** Cuts the power of a, and has b take over. */
+    /** The switch drops what has clients reset their old connections: segments whose numbers are both 0. */
+    void withoutTickles() throws IOException {
+        String rule = "add table bridge bench; add chain bridge bench tickles { type filter hook forward priority 0; };"
+                + " add rule bridge bench tickles tcp sequence 0 tcp ackseq 0 drop";
+        need(lab.atSwitch(List.of("nft", rule)));
+    }
+
+    /** Cuts the power of a, and has b take over, by an operator who has seen it go dark. */
     public Failover failover() throws IOException, InterruptedException {
+        return failover(Duration.ofSeconds(1));
+    }
+
+    /** @param late from the power cut to the command */
+    Failover failover(Duration late) throws IOException, InterruptedException {
+        try (Pings pings = new Pings(lab)) {
+            TimeUnit.SECONDS.sleep(3); // until heartbeats have told b of the clients' connections
+            return failover(late, pings);
+        }
+    }
+
+    private Failover failover(Duration late, Pings pings) throws IOException, InterruptedException {
         lab.cutPower("a");
-        // as an operator who has seen it go dark
-        TimeUnit.SECONDS.sleep(1);
+        TimeUnit.MILLISECONDS.sleep(late.toMillis());
         long begin = System.nanoTime();
         sfo.must("b", "failover", Lab.GROUP, "--reason", "a lost its power");
         long command = System.nanoTime() - begin;
@@ -114,7 +133,7 @@ public final class ManyShares implements AutoCloseable {
             }
             good.add(client.log().firstAfter(begin).orElseThrow() - begin);
         }
-        return new Failover(millis(command), millis(good.get(0)), millis(good.get(1)));
+        return new Failover(millis(command), millis(good.get(0)), millis(good.get(1)), pings.outage(begin));
     }
 
     private static double millis(long nanos) {
@@ -131,9 +150,12 @@ public final class ManyShares implements AutoCloseable {
     }
 
     private Stream<String> atClient(String... argv) throws IOException {
+        return need(lab.atClient(List.of(argv))).lines();
+    }
+
+    private String need(List<String> argv) throws IOException {
         try {
-            return exec.need(Call.within(LIMIT), lab.atClient(List.of(argv)), "")
-                    .lines();
+            return exec.need(Call.within(LIMIT), argv, "");
         } catch (HostException e) {
             throw new IOException(e);
         }

@@ -59,8 +59,58 @@ final class AdapterStory {
         String equal = hands.ask("b", 3, "open equal");
         Hands.expect(hands.ask("a", 3, "serve", "mirror " + Hands.target(equal)), "PRIMARY REPLICATING");
         hands.done("a serves again");
+        refusals();
+        hands.done("what refuses says why");
         lost.addAll(hands.missing("a", acknowledged));
         return new Report(Scenario.adapter, acknowledged.size(), lost, List.of(), hands.millis());
+    }
+
+    /** Each state that needs a hand, reached for real while a serves, and mended by what the adapter says. */
+    private void refusals() throws IOException {
+        Hands.expect(hands.ask("b", 2, "promote"), "higher than 2-b");
+
+        lab.must("b", "drbdadm pause-sync r0; drbdadm invalidate r0");
+        String midway = hands.ask("b", 4, "state", "promote");
+        Hands.expect(midway, "SECONDARY INCONSISTENT");
+        Hands.expect(midway, "never to be promoted");
+        lab.must("b", "drbdadm resume-sync r0" + until("dstate", "UpToDate/UpToDate"));
+
+        lab.must("b", "drbdadm detach r0" + until("dstate", "Diskless/UpToDate"));
+        Hands.expect(hands.ask("b", 3, "state"), "is Diskless; mend it, then: drbdadm attach r0");
+        lab.must("b", "drbdadm attach r0" + until("dstate", "UpToDate/UpToDate"));
+
+        lab.must("b", "drbdadm disconnect r0; drbdadm outdate r0");
+        hands.written("a");
+        Hands.expect(hands.ask("b", 3, "state"), "OUTDATED DRBD: Outdated, its primary went on without it");
+
+        String write = "dd if=/dev/urandom of=/dev/drbd0 oflag=direct " + BLOCK.replace("skip", "seek");
+        lab.must("b", "drbdadm primary --force r0; " + write + "; drbdadm secondary r0; drbdadm connect r0");
+        Hands.expect(hands.ask(whoHungUp(), 3, "state"), "(split brain)");
+        Hands.expect(block("a").equals(block("b")) ? "resolved" : "left as it is", "left as it is");
+        lab.must(
+                "b",
+                "[ $(drbdadm cstate r0) = StandAlone ] || drbdadm disconnect r0; drbdadm connect --discard-my-data r0");
+        lab.must("a", "drbdadm adjust r0" + until("dstate", "UpToDate/UpToDate"));
+        Hands.expect(block("b"), block("a"));
+
+        lab.must("a", "cd " + VolumeHand.MOUNT + "; setsid sh -c 'sleep 600 &' >/dev/null 2>&1");
+        Hands.expect(hands.ask("a", 3, "release"), "sleep");
+    }
+
+    /** The side that notices a split brain first; the other one may wait for it. */
+    private String whoHungUp() throws IOException {
+        for (long end = System.nanoTime() + VmStory.LIMIT.toNanos(); System.nanoTime() < end; ) {
+            for (String appliance : Lab.APPLIANCES) {
+                if (lab.must(appliance, "drbdadm cstate r0").equals("StandAlone")) {
+                    return appliance;
+                }
+            }
+        }
+        throw new IOException("DRBD has not noticed the split brain");
+    }
+
+    private static String until(String state, String wanted) {
+        return "; until [ $(drbdadm " + state + " r0) = " + wanted + " ]; do sleep 0.2; done";
     }
 
     /** The checksum of one block of the disk below, where no file is. */

@@ -17,6 +17,8 @@ final class ContractStory {
             "sfo.ops.share.KernelNfsServerTest",
             "sfo.ops.iscsi.KernelIscsiServerTest");
 
+    private static final List<String> OF_ZFS = List.of("sfo.ops.volume.ZfsSnapshotsTest");
+
     private final VmLab lab;
 
     ContractStory(VmLab lab) {
@@ -31,16 +33,19 @@ final class ContractStory {
         Path built = VmLab.classes().resolveSibling("");
         String path = Programs.classPath() + ":" + built.resolve("lib/*") + ":"
                 + built.resolve("../../ops-adapters/target/test-classes");
-        String said = lab.typed(
+        String said = lab.shown(
                 "b",
                 // what it writes is on a disk, which can be exported
-                "java -Djava.io.tmpdir=" + lab.folder().resolve("b/data") + " -cp '" + path
-                        + "' org.junit.platform.console.ConsoleLauncher execute --disable-banner --details=tree"
+                "timeout 3000 java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData -Dsfo.testbed=true -Djava.io.tmpdir="
+                        + lab.folder().resolve("b/data") + " -cp '" + path
+                        + "' org.junit.platform.console.ConsoleLauncher execute --disable-banner --details=testfeed"
                         + " --disable-ansi-colors --fail-if-no-tests --select-class="
-                        + String.join(" --select-class=", TESTS) + " 2>&1; echo exit $?");
-        System.out.print(said.indent(4));
-        Hands.expect(said, " 0 tests skipped");
-        Hands.expect(said, "exit 0");
+                        + String.join(" --select-class=", lab.hasZfs() ? OF_ZFS : TESTS) + " 2>&1; echo exit $?");
+        for (String expected : List.of(" 0 containers skipped", " 0 tests skipped", " 0 tests aborted", "exit 0")) {
+            if (!said.contains(expected)) {
+                throw new IOException("not every test ran, and well: expected \"" + expected + "\" above");
+            }
+        }
         long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
         return new Report(Scenario.contract, 0, List.of(), List.of(), Map.of("tests", millis));
     }

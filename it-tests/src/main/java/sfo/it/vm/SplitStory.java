@@ -2,6 +2,7 @@ package sfo.it.vm;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import sfo.agent.demo.Lab;
 import sfo.agent.demo.Sfo;
@@ -15,10 +16,6 @@ import sfo.ops.exec.Exec;
  */
 final class SplitStory {
     private static final String SERVED = "$(findmnt -rno TARGET /dev/drbd0)";
-    /** The copy that an appliance keeps of what it had alone, looked into. */
-    private static final String KEPT =
-            "$(find /run/home/data -name 'tank.kept-*' | xargs -I{} mount -o loop,ro,noload {} /media; echo /media)";
-
     private final VmLab lab;
     private final Sfo sfo;
     private final VmStory story;
@@ -51,7 +48,7 @@ final class SplitStory {
         lab.powerOn("a");
         lossy("undo", "a is back", "never received here");
         expect("a", SERVED, "together", "survivor");
-        expect("a", KEPT, "together", "alone");
+        expect("a", kept("a"), "together", "alone");
         story.done("undo, and what a had alone is kept");
         return new Report(Scenario.split, 2, List.of(), List.of(), story.millis());
     }
@@ -70,6 +67,12 @@ final class SplitStory {
         } while (!said.contains("--accept-loss"));
         Hands.expect(said, why);
         sfo.awaitDone("b", VmStory.LIMIT, operation, Lab.GROUP, "--accept-loss", "--reason", reason);
+    }
+
+    /** The copy that an appliance keeps of what it had alone, looked into; its last writes are in its journal. */
+    private String kept(String appliance) {
+        Path data = lab.folder().resolve(appliance).resolve("data");
+        return "$(find " + data + " -name 'tank.kept-*' | xargs -I{} mount -o loop {} /media; echo /media)";
     }
 
     private static String mirror(JsonNode status, String field) {

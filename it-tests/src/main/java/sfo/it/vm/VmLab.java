@@ -36,6 +36,8 @@ final class VmLab implements Lab {
     /** The resource that both appliances have, on their second disk. */
     static final String RESOURCE = "r0";
 
+    private static final String WELL = "ended-well";
+    private static final Duration PACE = Duration.ofMillis(500);
     private static final Duration BOOT = Duration.ofMinutes(2);
     /** Its memory is a file, which no disk shall have to take. */
     private static final String IN_MEMORY = "mount -t tmpfs none \"$TMPDIR\" && exec \"$@\"";
@@ -57,7 +59,10 @@ final class VmLab implements Lab {
             "addresses", "ip -br addr; ip netns list",
             "mounts", "findmnt -rno TARGET,SOURCE,FSTYPE",
             "volumes", "drbdadm role " + RESOURCE,
-            "servers", "ps -e -o comm= | grep -E 'ganesha|smbd|rpcbind|dbus|qemu|tgtd'");
+            "targets", "find /sys/kernel/config/target -maxdepth 2 -name 'iqn*' -o -name 'fileio*'",
+            "exports", "exportfs -s",
+            "servers",
+                    "ps -e -o comm= | grep -E 'ganesha|smbd|rpcbind|dbus|qemu|tgtd|nfsd$|nfsdcld|mountd' | sort | uniq -c");
 
     private final Exec exec = new Exec();
     private final List<String> all;
@@ -73,12 +78,13 @@ final class VmLab implements Lab {
 
     /**
      * @param all its machines, which are appliances, or something that those need
+     * @param mebibytes of the second disk of each
      * @param zfs what bin/kernel-zfs left, for all of them
      */
-    static VmLab make(List<String> all, @Nullable Path zfs) throws IOException {
-        VmLab made = new VmLab(all, NamespaceLab.of(all), zfs);
+    static VmLab make(List<String> all, int mebibytes, @Nullable Path zfs) throws IOException {
+        VmLab made = new VmLab(all, NamespaceLab.of(Lab.APPLIANCES), zfs);
         try {
-            made.prepare();
+            made.prepare(mebibytes);
             return made;
         } catch (IOException | RuntimeException e) {
             made.close();
@@ -86,21 +92,17 @@ final class VmLab implements Lab {
         }
     }
 
-    private void prepare() throws IOException {
+    private void prepare(int mebibytes) throws IOException {
         Path first = Files.writeString(folder().resolve("appliance.sh"), resource("appliance.sh"));
         need("chmod", "755", first.toString());
         StringBuilder cables = new StringBuilder();
         for (String appliance : all) {
             Path home = home(appliance);
-            Files.writeString(home.resolve("drbd.conf"), DRBD);
             Files.createDirectories(home.resolve("memory"));
+            Files.writeString(home.resolve("drbd.conf"), DRBD);
             need("truncate", "-s", "4G", home.resolve("own.disk").toString());
             need("mkfs.ext4", "-q", home.resolve("own.disk").toString());
-            need(
-                    "truncate",
-                    "-s",
-                    hasZfs() ? "256M" : "64M",
-                    home.resolve("shared.disk").toString());
+            need("truncate", "-s", mebibytes + "M", home.resolve("shared.disk").toString());
             for (int nic = 0; nic < 2; nic++) {
                 String port = "p" + nic + appliance;
                 cables.append("tuntap add dev " + port + " mode tap\nlink set " + port + " master br" + nic + "\n");
@@ -170,18 +172,55 @@ final class VmLab implements Lab {
 
     /** What a shell of the appliance says to that script, errors and all. */
     String typed(String appliance, String script) throws IOException {
-        List<String> argv = List.of("socat", "-t", "900", "-", "TCP:" + address(appliance, 7000));
-        return exec(lab.atSwitch(argv), script, BOOT);
+        return exec(shell(appliance), script, BOOT);
+    }
+
+    /** The same of one in which every command has to end well. */
+    String must(String appliance, String script) throws IOException {
+        String said = typed(appliance, "set -e\n" + script + "\necho " + WELL).strip();
+        if (!said.endsWith(WELL)) {
+            throw new IOException("on " + appliance + ":\n" + script.indent(4) + "failed: " + said);
+        }
+        return said.substring(0, said.length() - WELL.length()).strip();
+    }
+
+    /** What a shell says on the machine of stock clients that need no kernel. */
+    String atClient(String script) throws IOException {
+        return exec(lab.atClient(List.of("sh", "-ec", script)), "", BOOT);
+    }
+
+    /** A client, not yet at work, that uses that disk all the time, and never asks for a flush. */
+    Workload iscsiClient(String iqn, int lun) throws IOException {
+        return lab.iscsiClient(iqn, lun, false, PACE);
+    }
+
+    /** What a script that ends by itself says; each line is printed as it comes. */
+    String shown(String appliance, String script) throws IOException {
+        StringBuilder said = new StringBuilder();
+        try (BufferedReader out = typing(appliance, script).inputReader(StandardCharsets.UTF_8)) {
+            for (String line = out.readLine(); line != null; line = out.readLine()) {
+                System.out.println("    " + line);
+                said.append(line).append('\n');
+            }
+        }
+        return said.toString();
+    }
+
+    private List<String> shell(String appliance) {
+        return lab.atSwitch(List.of("socat", "-t", "900", "-", "TCP:" + address(appliance, 7000)));
+    }
+
+    private Process typing(String appliance, String script) throws IOException {
+        Process typing = new ProcessBuilder(shell(appliance)).start();
+        try (Writer in = typing.outputWriter(StandardCharsets.UTF_8)) {
+            in.write(script);
+        }
+        return typing;
     }
 
     /** The lines that such a script has said when so many were there, and the power went. */
     List<String> typedUntilCut(String appliance, String script, int lines) throws IOException {
-        Process typing = new ProcessBuilder(
-                        lab.atSwitch(List.of("socat", "-t", "900", "-", "TCP:" + address(appliance, 7000))))
-                .start();
-        try (Writer in = typing.outputWriter(StandardCharsets.UTF_8)) {
-            in.write(script);
-        }
+        Process typing = typing(appliance, script);
         List<String> said = new ArrayList<>();
         try (BufferedReader out = typing.inputReader(StandardCharsets.UTF_8)) {
             for (String line = out.readLine(); line != null; line = out.readLine()) {
@@ -337,7 +376,7 @@ final class VmLab implements Lab {
 
     @Override
     public List<Workload> clients() throws IOException {
-        return List.of(lab.nfsClient("n", "records", Duration.ofMillis(500)));
+        return List.of(lab.nfsClient("n", "records", PACE));
     }
 
     @Override

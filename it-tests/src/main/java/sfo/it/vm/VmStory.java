@@ -17,13 +17,13 @@ import sfo.it.vm.VmTestbed.Report;
 import sfo.it.vm.VmTestbed.Scenario;
 
 /** The operator's story: {@code a} serves, loses its power, {@code b} takes over, {@code a} returns, and serves again. */
-final class VmStory {
+class VmStory {
     /** Both machines may share a core with whatever runs beside. */
     static final Duration LIMIT = Duration.ofMinutes(3);
 
-    private final VmLab lab;
+    final VmLab lab;
     private final Scenario scenario;
-    private final Sfo sfo;
+    final Sfo sfo;
     private final List<Workload> clients = new ArrayList<>();
     private final Map<String, Long> millis = new LinkedHashMap<>();
     private long begun = System.nanoTime();
@@ -37,12 +37,17 @@ final class VmStory {
     Report tell() throws IOException {
         try {
             serve();
+            if (scenario != Scenario.address) {
+                startClients();
+            }
+            goOn("a");
+            mirroredBy("a");
             NavigableMap<String, NavigableSet<String>> before = lab.dump("b");
             lab.cutPower("a");
             begun = System.nanoTime();
             sfo.awaitDone("b", LIMIT, "failover", Lab.GROUP, "--reason", "a lost its power");
             done("failover, from the power cut on");
-            goOn();
+            goOn("b");
             lab.powerOn("a");
             sfo.await(
                     "a",
@@ -55,9 +60,14 @@ final class VmStory {
             }
             sfo.awaitDone("b", LIMIT, "undo", Lab.GROUP, "--dry-run");
             done("return");
+            mirroredBy("b");
             sfo.must("b", "undo", Lab.GROUP, "--reason", "a is back");
             done("undo");
-            goOn();
+            goOn("a");
+            mirroredBy("a");
+            for (HeldLock lock : locks()) {
+                lock.release(List.of("a", "b", "a"));
+            }
             return report(HostDump.differences(before, lab.dump("b")));
         } finally {
             clients.forEach(Workload::close);
@@ -78,52 +88,72 @@ final class VmStory {
             sfo.await(appliance, "both agents are up", LIMIT, Sfo::allUp);
         }
         done("agents up");
-        for (String line : lines()) {
-            // the first words of an agent whose code is not compiled yet may come too late for the other
-            sfo.awaitDone("a", LIMIT, line.split(" ", -1));
-        }
+        onA(String.format(
+                "group create %s --member a --member b --home a --nic a=eth0 --nic b=eth0 --address %s/24 --gateway 10.77.0.254 -y",
+                Lab.GROUP, Lab.ADDRESS));
         if (scenario != Scenario.address) {
+            define();
             sfo.await("b", "b has every write", LIMIT, status -> Sfo.replicating(status, "SECONDARY"));
-        }
-        if (scenario == Scenario.drbd) {
-            for (Workload client : lab.clients()) {
-                clients.add(client);
-                client.start();
-            }
         }
         // b needs a backup of a before it may take over
         sfo.awaitDone("a", LIMIT, "backup", "now");
         done("served");
-        goOn();
     }
 
-    private List<String> lines() {
-        String group = String.format(
-                "group create %s --member a --member b --home a --nic a=eth0 --nic b=eth0 --address %s/24 --gateway 10.77.0.254 -y",
-                Lab.GROUP, Lab.ADDRESS);
-        return scenario == Scenario.address
-                ? List.of(group)
-                : List.of(
-                        group,
-                        "cdp create " + Lab.GROUP + "/tank --size " + (lab.hasZfs() ? "200M --fs zfs" : "60M")
-                                + " --drbd " + VmLab.RESOURCE,
-                        "share create " + Lab.GROUP + " n --nfs --volume tank");
+    final void onA(String line) throws IOException {
+        // the first words of an agent whose code is not compiled yet may come too late for the other
+        sfo.awaitDone("a", LIMIT, line.split(" ", -1));
     }
 
-    /** Until each client has written some more records. */
-    private void goOn() throws IOException {
+    /** What travels with the group; an export {@code n} is among it. */
+    void define() throws IOException {
+        onA("cdp create demo/tank --size " + (lab.hasZfs() ? "200M --fs zfs" : "60M") + " --drbd " + VmLab.RESOURCE);
+        onA("share create demo n --nfs --volume tank");
+    }
+
+    List<Workload> workloads() throws IOException {
+        return lab.clients();
+    }
+
+    List<HeldLock> locks() {
+        return scenario == Scenario.address ? List.of() : List.of(new HeldLock(lab, "group", Lab.ADDRESS + ":/n"));
+    }
+
+    private void startClients() throws IOException {
+        lab.boot(List.of(HeldLock.MACHINE));
+        for (HeldLock lock : locks()) {
+            lock.take();
+        }
+        for (Workload client : workloads()) {
+            clients.add(client);
+            client.start();
+        }
+    }
+
+    /** What has to hold each time that another appliance serves. */
+    void servedBy(String holder) throws IOException {
+        for (HeldLock lock : locks()) {
+            lock.needHeld(holder);
+        }
+    }
+
+    /** Likewise, once the other one has every write. */
+    void mirroredBy(String holder) throws IOException {}
+
+    /** Until each client has written one more record. */
+    private void goOn(String holder) throws IOException {
         for (Workload client : clients) {
             try {
                 if (!client.log().awaitAfter(System.nanoTime(), LIMIT)) {
                     throw new IOException(client.name() + ": no good I/O in " + LIMIT + ": "
                             + client.log().lastError().orElse("it still waits"));
                 }
-                TimeUnit.SECONDS.sleep(2);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new IOException("interrupted while waiting for " + client.name(), e);
             }
         }
+        servedBy(holder);
         if (!clients.isEmpty()) {
             done("clients write (" + millis.size() + ")");
         }

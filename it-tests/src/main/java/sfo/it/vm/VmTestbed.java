@@ -36,8 +36,10 @@ public final class VmTestbed implements Callable<Integer> {
         lun,
         /** the adapters of our own mirror, as a device of the kernel's NBD client and as a file by FUSE, short of memory too */
         mirror,
-        /** agents, and a volume on DRBD, exported by NFS, with a client that writes all the time */
+        /** agents, and a volume on DRBD, exported by NFS-Ganesha, with a client that writes all the time and one that has a lock */
         drbd,
+        /** the same by the kernel's NFS server and LIO, with forty shares, four disks and all auto-services */
+        kernel,
         /** agents, and a volume on DRBD whose sides have both written alone */
         split,
         /** agents, and a group of nothing but an address */
@@ -60,7 +62,8 @@ public final class VmTestbed implements Callable<Integer> {
     @Parameters(
             arity = "0..1",
             paramLabel = "SCENARIO",
-            description = "drbd (default): agents, a volume on DRBD, and an NFS client; split: the same, with writes on"
+            description = "drbd (default): agents, a volume on DRBD, and NFS clients; kernel: the same by the kernel's"
+                    + " NFS server and LIO, with shares, disks and auto-services; split: DRBD with writes on"
                     + " both sides that the other lacks; address: agents, and an address alone;"
                     + " contract: the tests of adapters that need such a kernel;"
                     + " adapter: a volume on DRBD, without agents; lun: the same on a LUN that both reach; mirror: our"
@@ -74,7 +77,8 @@ public final class VmTestbed implements Callable<Integer> {
             names = "--zfs",
             paramLabel = "FOLDER",
             description =
-                    "drbd: the volume is a pool of the kernel's own ZFS, as it-tests/bin/kernel-zfs FOLDER built it")
+                    "drbd: the volume is a pool of the kernel's own ZFS, as it-tests/bin/kernel-zfs FOLDER built it;"
+                            + " contract: the tests of replicas by snapshots, on that")
     private @Nullable Path zfs;
 
     private VmTestbed() {}
@@ -85,8 +89,13 @@ public final class VmTestbed implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        List<String> machines = scenario == Scenario.lun ? LunStory.MACHINES : Lab.APPLIANCES;
-        try (VmLab lab = VmLab.make(machines, zfs == null ? null : zfs.toRealPath())) {
+        List<String> machines = switch (scenario) {
+            case lun -> LunStory.MACHINES;
+            case drbd, kernel -> List.of("a", "b", HeldLock.MACHINE);
+            default -> Lab.APPLIANCES;
+        };
+        int mebibytes = zfs != null || scenario == Scenario.kernel ? 320 : 64;
+        try (VmLab lab = VmLab.make(machines, mebibytes, zfs == null ? null : zfs.toRealPath())) {
             lab.closeAtExit();
             Report report = switch (scenario) {
                 case contract -> new ContractStory(lab).tell();
@@ -94,6 +103,7 @@ public final class VmTestbed implements Callable<Integer> {
                 case lun -> new LunStory(lab).tell();
                 case mirror -> new MirrorStory(lab).tell();
                 case split -> new SplitStory(lab).tell();
+                case kernel -> new KernelStory(lab).tell();
                 case drbd, address -> new VmStory(lab, scenario).tell();
             };
             if (json != null) {

@@ -100,7 +100,12 @@ final class VolumeHand {
         Claim claim = new Claim(Long.parseLong(words[2]), words[2].equals("2") ? "b" : "a", "claim-" + words[2]);
         VolumeHand hand = new VolumeHand(Path.of(words[0]), words[1], claim, words[3]);
         for (String act : List.of(words).subList(4, words.length)) {
-            hand.act(act, claim, Call.within(LIMIT));
+            try {
+                hand.act(act, claim, Call.within(LIMIT));
+            } catch (HostException e) {
+                System.out.println(act + " is refused: " + e.getMessage());
+                System.exit(1);
+            }
             MirrorState is = hand.mirror.state(GROUP, hand.volume, Call.within(LIMIT));
             System.out.println(act + ": " + is.role() + " " + is.sync() + " " + is.detail());
         }

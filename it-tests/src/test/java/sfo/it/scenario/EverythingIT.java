@@ -24,7 +24,7 @@ import sfo.protocol.model.IscsiTarget;
 @WhenAskedFor
 class EverythingIT extends LabStories {
     private static final String SERVED = "/srv/sfo/demo/";
-    private static final List<String> SERVICES = List.of("nightly", "weekly", "offsite", "cold");
+    private static final List<String> SERVICES = List.of("nightly", "images", "weekly", "offsite", "cold");
     private static final String CHANGED_MAC = "02:77:00:00:01:00";
     /** By NFS, and as many by SMB; the first of either, n and s, is there already. */
     private static final int SHARES = 20;
@@ -113,6 +113,7 @@ class EverythingIT extends LabStories {
         Path copies = Files.createDirectories(lab.folder().resolve("copies"));
         Path archive = Files.createDirectories(lab.folder().resolve("archive"));
         onA("auto create demo nightly --snap --volume snaps --at @monthly --keep 2");
+        onA("auto create demo images --snap --volume disks --at @monthly --keep 2");
         onA("auto create demo weekly --scrub --volume tank --at @monthly");
         onA("auto create demo offsite --sync --volume pool --at @monthly --path data --to " + copies);
         onA("auto create demo cold --tier --volume snaps --at @monthly --path data --older-than 30 --to " + archive);

@@ -334,6 +334,8 @@ class PartitionsIT {
             inside("a", "umount", "/srv/by-fstab");
             sfo.awaitMirrors("b", "a", LIMIT);
             sfo.awaitDone("b", LIMIT, "undo", Lab.GROUP, "--dry-run");
+            Exec.Output check = lab.sfo("a", LIMIT, List.of("check", Lab.GROUP, "--json"));
+            assertThat(check.out() + check.err()).contains("TAKEN-HERE", "ip addr del " + Lab.ADDRESS);
             Exec.Output taken = lab.sfo("b", LIMIT, List.of("undo", Lab.GROUP));
             assertThat(taken.exit()).as("%s", taken).isEqualTo(4);
             assertThat((taken.out() + taken.err()).replaceAll("\\s+", " ")).contains("sfo history demo on a");

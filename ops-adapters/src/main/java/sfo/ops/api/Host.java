@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import sfo.ops.volume.Mirror;
+import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.plan.Resource;
@@ -39,6 +40,30 @@ public interface Host {
 
     /** Without their versions. */
     List<Views.PluginView> plugins();
+
+    /** What this host lacks, of the {@link #plugins} with these names, to serve. What a kind of volume lacks its state says. */
+    default List<Lack> lacks(Predicate<String> plugins) {
+        return adapters().stream()
+                .filter(adapter -> plugins.test(adapter.kind().getSimpleName()))
+                .flatMap(adapter -> adapter.lacks().stream())
+                .toList();
+    }
+
+    /** What the group needs that a kernel has but once, also with group hosts, and that is another's here. */
+    default List<Lack> taken(GroupDefinition group, Call call) throws HostException {
+        return List.of();
+    }
+
+    /**
+     * Gets a machine account for a group that is served here.
+     *
+     * @param state the folder of its servers, on a volume
+     * @return what its operator should know
+     */
+    default String join(Requests.Join join, Path state, Call call) throws HostException {
+        throw new HostException(
+                "this host has no Samba that could join " + join.domain().realm());
+    }
 
     /** What the program behind a plugin says of its version; empty if there is none, or it says nothing. Starts it. */
     default String version(Views.PluginView plugin) {

@@ -139,6 +139,12 @@ final class Gate {
             call.check("ending auto-service " + service.name());
             exec.endOrphans(tag, call);
         }
+        if (service.kind() == AutoService.Kind.SNAP) {
+            Optional<? extends Snapshots> snapshots = place.anySnapshots(group, service.volume());
+            if (snapshots.isPresent()) {
+                snapshots.get().endTaking(service.name() + "-", call);
+            }
+        }
     }
 
     private synchronized boolean isInside(String tag) throws HostException {

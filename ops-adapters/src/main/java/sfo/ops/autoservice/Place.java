@@ -19,6 +19,11 @@ public interface Place {
     /** What its file system does by itself; empty if it can't, or is not mounted here. */
     Optional<SnapshotVolume> snapshots(String group, String volume) throws HostException;
 
+    /** Who takes snapshots of it: its file system, or else what that lies on; empty if neither can. */
+    default Optional<? extends Snapshots> anySnapshots(String group, String volume) throws HostException {
+        return snapshots(group, volume);
+    }
+
     /** Whether files keep owner, access lists and extended attributes when they are copied. */
     boolean keepsOwners();
 }

@@ -8,17 +8,9 @@ import sfo.ops.api.HostException;
 import sfo.protocol.model.Destination;
 
 /** A mounted volume whose file system takes snapshots of itself, sends them, and knows checksums of what it holds. */
-public interface SnapshotVolume {
+public interface SnapshotVolume extends Snapshots {
     /** Folder of snapshots at the root of a volume, where its file system has no other place for them. */
     String FOLDER = ".snapshots";
-
-    /** Of all snapshots, whoever made them. */
-    List<String> names(Call call) throws HostException;
-
-    /** Makes a read-only one of the whole volume, which is on disk when it returns; refused if the name is taken. */
-    void take(String name, Call call) throws HostException;
-
-    void remove(String name, Call call) throws HostException;
 
     /** Where the files of a snapshot are read; empty if nowhere. */
     Optional<Path> folder(String name);

@@ -102,15 +102,22 @@ public final class VolumeServices implements ServiceRuns {
                         + " takes no snapshots and has no checksums; expected btrfs or ZFS"));
     }
 
+    private Snapshots any(String group, AutoService service) throws HostException {
+        Path root = place.root(group, service.volume());
+        return place.anySnapshots(group, service.volume())
+                .orElseThrow(() -> new HostException("the file system at " + root
+                        + " takes no snapshots; expected btrfs, ZFS, or one on our own mirror"));
+    }
+
     @Override
     public List<String> snapshots(String group, AutoService service, Call call) throws HostException {
-        return gate.pass(group, service, call, tagged -> need(group, service).names(tagged));
+        return gate.pass(group, service, call, tagged -> any(group, service).names(tagged));
     }
 
     @Override
     public void snapshot(String group, AutoService service, String name, Call call) throws HostException {
         gate.pass(group, service, call, tagged -> {
-            need(group, service).take(name, tagged);
+            any(group, service).take(name, tagged);
             return name;
         });
     }
@@ -118,7 +125,7 @@ public final class VolumeServices implements ServiceRuns {
     @Override
     public void removeSnapshot(String group, AutoService service, String name, Call call) throws HostException {
         gate.pass(group, service, call, tagged -> {
-            need(group, service).remove(name, tagged);
+            any(group, service).remove(name, tagged);
             return name;
         });
     }

@@ -12,8 +12,6 @@ import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
-import sfo.ops.exec.Exec;
-import sfo.ops.exec.Tools;
 import sfo.ops.network.Namespace;
 import sfo.ops.share.GroupServers;
 import sfo.protocol.model.IscsiTarget;
@@ -27,12 +25,16 @@ import sfo.protocol.plan.Resource.IscsiServer;
  * Facts: {@code running} (yes, or broken if initiators do not reach each target), {@code targets} as the kernel has them.
  */
 public final class KernelIscsiAdapter implements Adapter<IscsiServer> {
-    private static final Path CONFIGFS = Path.of("/sys/kernel/config");
+    private final LioModules modules;
 
-    private final Exec exec;
+    public KernelIscsiAdapter(LioModules modules) {
+        this.modules = modules;
+    }
 
-    public KernelIscsiAdapter(Exec exec) {
-        this.exec = exec;
+    /** Targets of that group whose names the kernel has given to others, each with what frees it. */
+    public List<Lack> taken(String group, List<IscsiTarget> targets, Call call) throws HostException {
+        List<String> names = targets.stream().map(IscsiTarget::iqn).toList();
+        return Namespace.OWN.call(() -> new LioTargets(group).taken(names), call);
     }
 
     @Override
@@ -42,11 +44,7 @@ public final class KernelIscsiAdapter implements Adapter<IscsiServer> {
 
     @Override
     public List<Lack> lacks() {
-        return Tools.lacks(
-                Map.of("modprobe", "kmod", "mount", "mount", "fallocate", "util-linux"),
-                false,
-                "iscsi_target_mod",
-                "target_core_file");
+        return modules.lacks();
     }
 
     @Override
@@ -83,7 +81,7 @@ public final class KernelIscsiAdapter implements Adapter<IscsiServer> {
             if (!target.clients().isEmpty()) {
                 throw new HostException("target " + target.name() + " is for " + String.join(", ", target.clients())
                         + ": the kernel's iSCSI server lets initiators in by their names alone; type: sfo target set "
-                        + resource.group() + "/" + target.name() + " --everyone");
+                        + resource.group() + " " + target.name() + " --everyone");
             }
             wanted.add(ServedTarget.of(target, resource.mounts()));
         }
@@ -102,11 +100,8 @@ public final class KernelIscsiAdapter implements Adapter<IscsiServer> {
     }
 
     private void make(IscsiServer resource, List<ServedTarget> wanted, Call call) throws HostException {
-        if (!wanted.isEmpty() && !Files.isDirectory(LioTargets.ROOT)) {
-            exec.need(call, "modprobe", "-a", "iscsi_target_mod", "target_core_file");
-            if (!Files.isDirectory(LioTargets.ROOT)) {
-                exec.need(call, "mount", "-t", "configfs", "none", CONFIGFS.toString());
-            }
+        if (!wanted.isEmpty()) {
+            modules.load(call);
         }
         List<Path> mounts = resource.mounts().values().stream().map(Path::of).toList();
         Map<String, String> secrets = new HashMap<>();
@@ -124,6 +119,10 @@ public final class KernelIscsiAdapter implements Adapter<IscsiServer> {
     private static void change(IscsiServer resource, List<ServedTarget> wanted, Map<String, String> secrets)
             throws HostException {
         LioTargets lio = new LioTargets(resource.group());
+        List<Lack> taken = lio.taken(wanted.stream().map(ServedTarget::iqn).toList());
+        if (!taken.isEmpty()) {
+            throw new HostException(taken.get(0).what() + "; " + taken.get(0).mend());
+        }
         List<ServedTarget> stay = new ArrayList<>();
         for (ServedTarget there : lio.all()) {
             Optional<ServedTarget> same = wanted.stream()

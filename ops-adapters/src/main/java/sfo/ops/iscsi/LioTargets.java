@@ -22,6 +22,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Lack;
 import sfo.ops.iscsi.ServedTarget.Disk;
 
 /**
@@ -54,8 +55,8 @@ final class LioTargets {
     List<ServedTarget> all() throws HostException {
         List<ServedTarget> all = new ArrayList<>();
         for (Path target : folders(TARGETS)) {
-            String alias = read(target.resolve("tpgt_1/param/TargetAlias"));
-            if (alias.startsWith(ALIAS + group + " ")) {
+            String alias = alias(target);
+            if (isOurs(alias)) {
                 all.add(read(target, Integer.parseInt(alias.substring(alias.lastIndexOf(' ') + 1))));
             }
         }
@@ -93,9 +94,42 @@ final class LioTargets {
                 known ? Long.parseLong(info.group(2)) : -1);
     }
 
-    /** Whether nobody has reached it yet: it was begun, and cut off. */
+    /** Whether there is no more of it than what {@link #make} makes before it says whose it is. */
     boolean isUnfinished(String iqn) throws HostException {
-        return folders(TARGETS.resolve(iqn).resolve("tpgt_1/np")).isEmpty();
+        Path door = TARGETS.resolve(iqn).resolve("tpgt_1");
+        for (String part : List.of("np", "lun", "acls")) {
+            if (!folders(door.resolve(part)).isEmpty()) {
+                return false;
+            }
+        }
+        return folders(TARGETS.resolve(iqn)).stream()
+                .allMatch(folder -> folder.equals(door) || !name(folder).startsWith("tpgt_"));
+    }
+
+    /** Those of these names that the host has for itself, or for another group: a kernel has each but once. */
+    List<Lack> taken(List<String> iqns) throws HostException {
+        List<Lack> taken = new ArrayList<>();
+        for (String iqn : iqns) {
+            String alias = alias(TARGETS.resolve(iqn));
+            if (!isOurs(alias) && !isUnfinished(iqn)) {
+                String rename = "make the group's anew with another --iqn";
+                taken.add(
+                        alias.startsWith(ALIAS)
+                                ? new Lack("target " + iqn + " is served here for group " + alias.split(" ")[1], rename)
+                                : new Lack(
+                                        "target " + iqn + " is one of this host itself",
+                                        "targetcli /iscsi delete " + iqn + ", or " + rename));
+            }
+        }
+        return taken;
+    }
+
+    private static String alias(Path target) throws HostException {
+        return read(target.resolve("tpgt_1/param/TargetAlias"));
+    }
+
+    private boolean isOurs(String alias) {
+        return alias.startsWith(ALIAS + group + " ");
     }
 
     /** Whether initiators reach it at each of these. */
@@ -108,15 +142,10 @@ final class LioTargets {
                         .equals(Set.copyOf(portals));
     }
 
-    /** Opened last, so that nobody meets it without all of its disks. */
+    /** One whose name is not {@link #taken}. Opened last, so that nobody meets it without all of its disks. */
     void make(ServedTarget target, Collection<String> portals, Map<String, String> secrets) throws HostException {
         Path folder = TARGETS.resolve(target.iqn());
         Path door = folder.resolve("tpgt_1");
-        if (!isUnfinished(target.iqn())) {
-            throw new HostException("target " + target.iqn()
-                    + " is served by this host itself; remove it there (targetcli /iscsi delete " + target.iqn()
-                    + "), or give the group's another name");
-        }
         remove(target.iqn());
         folder(TARGETS);
         folder(folder);

@@ -10,6 +10,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import sfo.config.load.Settings;
 import sfo.ops.api.Adapter;
@@ -29,10 +30,12 @@ import sfo.ops.iscsi.AllocatedFiles;
 import sfo.ops.iscsi.AnsweringTargetsAdapter;
 import sfo.ops.iscsi.IscsiServerAdapter;
 import sfo.ops.iscsi.KernelIscsiAdapter;
+import sfo.ops.iscsi.LioModules;
 import sfo.ops.network.Namespace;
 import sfo.ops.network.Network;
 import sfo.ops.share.Accounts;
 import sfo.ops.share.AnsweringSharesAdapter;
+import sfo.ops.share.DomainMember;
 import sfo.ops.share.GroupServers;
 import sfo.ops.share.KernelNfsAdapter;
 import sfo.ops.share.NfsServerAdapter;
@@ -49,10 +52,12 @@ import sfo.ops.volume.QemuMirror;
 import sfo.ops.volume.SharedDisk;
 import sfo.ops.volume.SnapshotMirror;
 import sfo.ops.volume.StorageNetwork;
+import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views.NicView;
 import sfo.protocol.control.Views.PluginView;
 import sfo.protocol.control.Views.StorageView;
 import sfo.protocol.model.AutoService;
+import sfo.protocol.model.Domain;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Volume;
@@ -72,7 +77,8 @@ public final class LinuxHost implements Host, AutoCloseable {
     private final MirrorKinds mirror;
     private final GroupServers servers;
     private final Adapter<Resource.NfsServer> kernelNfs;
-    private final Adapter<Resource.IscsiServer> kernelIscsi;
+    private final KernelIscsiAdapter kernelIscsi;
+    private final DomainMember domains;
     private final LunFiles lunFiles;
     private final VolumeServices services;
     private final FenceAgents fences;
@@ -99,7 +105,8 @@ public final class LinuxHost implements Host, AutoCloseable {
                 snapshots);
         servers = new GroupServers(exec, settings.run());
         kernelNfs = new KernelNfsAdapter(exec, servers);
-        kernelIscsi = new KernelIscsiAdapter(exec);
+        kernelIscsi = new KernelIscsiAdapter(new LioModules(exec));
+        domains = new DomainMember(exec, servers);
         families.put(
                 "volume",
                 List.of(
@@ -121,7 +128,8 @@ public final class LinuxHost implements Host, AutoCloseable {
                                 server -> !server.portals().isEmpty(), kernelIscsi, new IscsiServerAdapter(servers)),
                         new AnsweringTargetsAdapter(this::mountPoint)));
         lunFiles = new AllocatedFiles(exec, this::mountPoint);
-        services = new VolumeServices(settings.run().resolve("auto"), exec, new MountedVolumes(exec, this::mountPoint));
+        services = new VolumeServices(
+                settings.run().resolve("auto"), exec, new MountedVolumes(exec, this::mountPoint, ownMirror::snapshots));
         families.put("auto-service", List.of(services.adapter()));
         fences = new FenceAgents(exec, settings.peers());
         found = new FoundStorage(exec, ownMirror.records());
@@ -182,8 +190,9 @@ public final class LinuxHost implements Host, AutoCloseable {
         List<String> lacks = VolumeServices.lacks();
         all.add(new PluginView(AutoService.COPYING, "auto-service", "", lacks.isEmpty(), lacks));
         all.addAll(fences.plugins());
-        all.add(plugin(KernelServer.NFS.plugin(), "share", kernelNfs.lacks()));
-        all.add(plugin(KernelServer.ISCSI.plugin(), "target", kernelIscsi.lacks()));
+        choices()
+                .forEach(choice -> all.add(
+                        plugin(choice.name(), choice.family(), choice.lacks().get())));
         Map<String, List<Lack>> ofVolumes = new TreeMap<>(snapshots.lacks());
         ofVolumes.put(Volume.DRBD_PLUGIN, DrbdMirror.lacks());
         ofVolumes.put(Volume.RESERVATIONS_PLUGIN, SharedDisk.reservationLacks());
@@ -191,6 +200,37 @@ public final class LinuxHost implements Host, AutoCloseable {
         ofVolumes.put(Volume.NBD_PLUGIN, QemuMirror.nbdLacks());
         ofVolumes.forEach((name, lacking) -> all.add(plugin(name, "volume", lacking)));
         return all;
+    }
+
+    /** A way to serve that a group may choose. */
+    private record Choice(String name, String family, Supplier<List<Lack>> lacks) {}
+
+    private Stream<Choice> choices() {
+        return Stream.of(
+                new Choice(KernelServer.NFS.plugin(), "share", kernelNfs::lacks),
+                new Choice(Domain.PLUGIN, "share", DomainMember::lacks),
+                new Choice(KernelServer.ISCSI.plugin(), "target", kernelIscsi::lacks));
+    }
+
+    @Override
+    public List<Lack> lacks(Predicate<String> plugins) {
+        List<Lack> lacks = new ArrayList<>(Host.super.lacks(plugins));
+        choices()
+                .filter(choice -> plugins.test(choice.name()))
+                .forEach(choice -> lacks.addAll(choice.lacks().get()));
+        return lacks;
+    }
+
+    @Override
+    public List<Lack> taken(GroupDefinition group, Call call) throws HostException {
+        return group.byKernel().contains(KernelServer.ISCSI)
+                ? kernelIscsi.taken(group.name(), group.targets(), call)
+                : List.of();
+    }
+
+    @Override
+    public String join(Requests.Join join, Path state, Call call) throws HostException {
+        return domains.join(join, state, call);
     }
 
     private static PluginView plugin(String name, String family, List<Lack> lacks) {

@@ -10,6 +10,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.protocol.control.Views.PluginView;
 import sfo.protocol.model.AutoService;
+import sfo.protocol.model.Domain;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Volume;
 
@@ -38,6 +39,7 @@ final class Versions {
             Map.entry("OpenInterface", IP),
             Map.entry("IsolationLease", List.of("nft", "--version")),
             Map.entry("SmbServer", List.of("smbd", "--version")),
+            Map.entry(Domain.PLUGIN, List.of("winbindd", "--version")),
             Map.entry("NfsServer", List.of("ganesha.nfsd", "-v")),
             Map.entry("IscsiServer", TGT),
             Map.entry(KernelServer.NFS.plugin(), KERNEL),

@@ -205,6 +205,22 @@ public final class GroupServers {
         return found;
     }
 
+    /** Its programs that run, by name. */
+    Map<String, Long> programs(Server server) throws HostException {
+        Map<String, Long> programs = new HashMap<>();
+        for (ProcessHandle process : processes(server)) {
+            try {
+                programs.put(
+                        Files.readString(Path.of("/proc/" + process.pid() + "/comm"))
+                                .strip(),
+                        process.pid());
+            } catch (IOException ended) {
+                // it runs no more
+            }
+        }
+        return programs;
+    }
+
     private static List<ProcessHandle> found(Server server) throws HostException {
         List<ProcessHandle> found = new ArrayList<>();
         Map<Path, Boolean> views = new HashMap<>();

@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import sfo.ops.api.Adapter;
@@ -89,16 +88,6 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         return servers.server(resource.group(), "nfs");
     }
 
-    /** Its programs that run, by name. */
-    private Map<String, Long> programs(Server server) throws HostException {
-        Map<String, Long> programs = new TreeMap<>();
-        for (ProcessHandle process : servers.processes(server)) {
-            programs.put(
-                    RunFiles.read(Path.of("/proc/" + process.pid() + "/comm")).strip(), process.pid());
-        }
-        return programs;
-    }
-
     /** The kernel serves on when all programs have ended. */
     private boolean serves(NfsServer resource, Call call) throws HostException {
         return Files.exists(GroupServers.namespace(resource.group())) && servers.listens(resource.group(), PORT, call);
@@ -107,7 +96,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
     @Override
     public Facts inspect(NfsServer resource, Call call) throws HostException {
         Server server = server(resource);
-        Map<String, Long> programs = programs(server);
+        Map<String, Long> programs = servers.programs(server);
         boolean serves = serves(resource, call);
         if (programs.isEmpty() && !serves) {
             return Facts.NOTHING;
@@ -174,7 +163,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
             RunFiles.delete(server.file(LOADED));
             tables(server, KernelExports.parse(now.get("shares")), wanted);
             call.progress().accept("NFS exports of " + server.group() + " change in place");
-            String pid = "/proc/" + programs(server).get(MOUNTD) + "/ns/";
+            String pid = "/proc/" + servers.programs(server).get(MOUNTD) + "/ns/";
             exec.need(
                     call,
                     "nsenter",

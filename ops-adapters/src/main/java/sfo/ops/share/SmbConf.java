@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.zip.CRC32;
 import sfo.ops.api.HostException;
+import sfo.ops.share.GroupServers.Server;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Resource.SmbServer;
 
@@ -91,6 +92,7 @@ final class SmbConf {
         global.put("ncalrpc dir", folder.resolve("ncalrpc"));
         global.put("log file", folder.resolve("smbd.log"));
         global.put("max log size", "4096");
+        server.domain().map(DomainMember::settings).ifPresent(global::putAll);
         global.forEach((key, value) -> line(out, key, value));
         List<Share> sorted = server.shares().stream()
                 .sorted(Comparator.comparing(Share::name))
@@ -114,8 +116,32 @@ final class SmbConf {
         }
         for (Map.Entry<String, String> option : new TreeMap<>(share.options()).entrySet()) {
             ShareFolders.allowed(share, option.getKey(), OPTIONS);
-            line(out, option.getKey(), ShareFolders.plain(share, option.getKey(), option.getValue()));
+            String value = option.getValue();
+            line(
+                    out,
+                    option.getKey(),
+                    isAccounts(option.getKey(), value) ? value : ShareFolders.plain(share, option.getKey(), value));
         }
+    }
+
+    /** Names such as {@code @"CORP\domain users"} have what no other value may; a backslash at the end would take in the next line. */
+    static boolean isAccounts(String key, String value) {
+        return key.matches("(in)?valid users|(read|write) list|force (user|group)")
+                && ShareFolders.isPlain(value.replaceAll("\"|\\\\(?=[\\p{L}\\d_])", "-"));
+    }
+
+    /** The folders that {@link #render} names on the volume. */
+    static void makeState(Path state) throws HostException {
+        RunFiles.folder(state.resolve("private"), "rwx------");
+        RunFiles.folder(state.resolve("state"), "rwxr-xr-x");
+    }
+
+    /** With the folders that it names beside itself. */
+    static void write(Server server, String config) throws HostException {
+        for (String name : List.of("lock", "cache", "pid", "ncalrpc")) {
+            RunFiles.folder(server.file(name), "rwxr-xr-x");
+        }
+        RunFiles.write(server.file("smb.conf"), config);
     }
 
     private static void line(StringBuilder out, String key, Object value) {

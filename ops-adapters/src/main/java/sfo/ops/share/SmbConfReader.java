@@ -97,7 +97,7 @@ final class SmbConfReader {
         List<String> lost = new ArrayList<>();
         settings.forEach((key, value) -> {
             boolean known = SmbConf.OPTIONS.contains(key);
-            if (known && ShareFolders.isPlain(value)) {
+            if (known && (ShareFolders.isPlain(value) || SmbConf.isAccounts(key, value))) {
                 options.put(key, value);
             } else if (known && !value.isEmpty() && !key.equals("comment")) {
                 // without it, somebody might do more than before

@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.network.Namespace;
@@ -25,6 +26,9 @@ final class SmbProbe {
      * not enter, says it to this client, while one that is not served says "bad network name".
      */
     private static final Set<Integer> ANSWERS = Set.of(0, Smb2.NOT_FOUND, Smb2.ACCESS_DENIED);
+
+    /** NT_STATUS_NO_SUCH_USER and NT_STATUS_NO_SUCH_GROUP. */
+    private static final Set<Integer> NOBODY = Set.of(0xC0000064, 0xC0000066);
 
     /** What each share said; empty if it answers. A share that guests may use is connected to, and a file looked up in it. */
     Map<String, String> ask(String group, String address, List<Share> shares, Call call) throws HostException {
@@ -64,11 +68,18 @@ final class SmbProbe {
                 if (lookUp && status == 0) {
                     status = smb.lookUp(NOBODY_HAS_IT);
                 }
-                said.put(share.name(), ANSWERS.contains(status) ? "" : Smb2.words(status));
+                boolean answers = ANSWERS.contains(status) || (NOBODY.contains(status) && isForcedOnDomain(share));
+                said.put(share.name(), answers ? "" : Smb2.words(status));
             }
         } catch (IOException e) {
             shares.forEach(share -> said.putIfAbsent(share.name(), "no answer: " + e.getMessage()));
         }
         return said;
+    }
+
+    /** No controller can be asked for such an account before the interface opens. */
+    private static boolean isForcedOnDomain(Share share) {
+        return Stream.of("force user", "force group")
+                .anyMatch(key -> share.options().getOrDefault(key, "").contains("\\"));
     }
 }

@@ -21,7 +21,7 @@ import sfo.protocol.plan.Resource.SmbServer;
 
 /**
  * The group's own Samba. Its user database and SID lie in the resource's state folder, so users and access lists are
- * the same on every host; users need an account of the same name there. A change of the shares reaches the running
+ * the same on every host; users, but for those of a domain, need an account of the same name there. A change of the shares reaches the running
  * server without a break for others; clients of a share that was removed or changed are made to connect to it again.
  * Facts: {@code running} (yes or broken), {@code config} as the server loaded it, {@code served} as it says itself.
  */
@@ -65,7 +65,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         if (config.isEmpty()) { // after changes that were cut off
             return Facts.of("running", "broken", "config", RunFiles.read(server.file(CONF)));
         }
-        if (!servers.listens(server, PORT)) {
+        if (!isWhole(server, config)) {
             return Facts.of("running", "broken", "config", config);
         }
         Map<String, String> said = probe.known(resource.group(), resource.shares(), call);
@@ -75,6 +75,12 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
                 .sorted()
                 .collect(Collectors.joining(" "));
         return Facts.of("running", "yes", "config", config, "served", served);
+    }
+
+    /** A member of a domain lets none of its users in without winbindd. */
+    private boolean isWhole(Server server, String config) throws HostException {
+        return servers.listens(server, PORT)
+                && (!DomainMember.isOne(config) || servers.programs(server).containsKey("winbindd"));
     }
 
     @Override
@@ -95,9 +101,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         Server server = servers.server(resource.group(), "smb");
         String config = SmbConf.render(resource, server.folder());
         ShareFolders.require(resource.shares(), resource.mounts());
-        Path state = Path.of(resource.state());
-        RunFiles.folder(state.resolve("private"), "rwx------");
-        RunFiles.folder(state.resolve("state"), "rwxr-xr-x");
+        SmbConf.makeState(Path.of(resource.state()));
         boolean reloaded = make(server, config, seen(resource), call);
         List<String> silent = reloaded ? silent(resource, call) : List.of();
         while (!silent.isEmpty()) {
@@ -138,7 +142,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         String there = RunFiles.read(server.file(CONF));
         Map<String, String> was = SmbConf.sections(loaded);
         Map<String, String> wanted = SmbConf.sections(config);
-        boolean inPlace = servers.listens(server, PORT)
+        boolean inPlace = isWhole(server, loaded)
                 && wanted.getOrDefault("global", "").equals(was.get("global"))
                 && servers.hiddenFrom(server, seen).isEmpty();
         if (!inPlace) {
@@ -178,12 +182,10 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
 
     private void start(Server server, String config, List<Path> seen, Call call) throws HostException {
         servers.stop(server, GRACE, call);
-        for (String name : List.of("lock", "cache", "pid", "ncalrpc")) {
-            RunFiles.folder(server.file(name), "rwxr-xr-x");
-        }
-        RunFiles.write(server.file(CONF), config);
+        SmbConf.write(server, config);
         List<String> command =
-                List.of("smbd", "--foreground", "--no-process-group", "--configfile=" + server.file(CONF));
+                new ArrayList<>(DomainMember.isOne(config) ? DomainMember.script(servers, server, "serve") : List.of());
+        command.addAll(List.of("smbd", "--foreground", "--no-process-group", "--configfile=" + server.file(CONF)));
         servers.start(server, command, seen, call);
         servers.awaitListening(server, PORT, call);
         RunFiles.write(server.file(LOADED), config);

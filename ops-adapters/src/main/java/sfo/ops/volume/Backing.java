@@ -20,6 +20,7 @@ import java.util.zip.CRC32C;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
+import sfo.ops.exec.Exec;
 import sfo.ops.exec.Native;
 import sfo.protocol.model.Volume;
 
@@ -85,15 +86,22 @@ record Backing(Path path, Volume volume) {
         }
     }
 
+    /** Bytes that a copy of it may take. */
+    long allocated(Exec exec, Call call) throws HostException {
+        return isDevice()
+                ? volume.bytes()
+                : 512
+                        * Long.parseLong(exec.need(call, "stat", "-L", "-c", "%b", path.toString())
+                                .strip());
+    }
+
     /** What a core daemon needs to know of it. */
     List<String> arguments() throws HostException {
         if (!Files.exists(path)) {
             throw new HostException("the backing of volume " + volume.name() + ", " + path + ", is not there");
         }
         needFree();
-        // QEMU writes whole blocks then, and no volume may end within one
-        boolean direct = volume.bytes() % BLOCK == 0 && isWrittenDirectly();
-        return Core.arguments(path, isDevice(), direct, volume.bytes());
+        return Core.arguments(path, isDevice(), isWrittenDirectly(), volume.bytes());
     }
 
     /** Past its mirror nobody may write it, as a distribution does that mounts at boot what its fstab names. */
@@ -151,9 +159,10 @@ record Backing(Path path, Volume volume) {
         return one.getValue() << 32 | other.getValue();
     }
 
-    private boolean isWrittenDirectly() throws HostException {
+    /** Past the cache. QEMU writes whole blocks then, and no volume may end within one. */
+    boolean isWrittenDirectly() throws HostException {
         try (FileChannel channel = openDirectly().orElse(null)) {
-            return channel != null;
+            return channel != null && volume.bytes() % BLOCK == 0;
         } catch (IOException e) {
             throw new HostException("cannot read " + path + ": " + e.getMessage(), e);
         }

@@ -20,6 +20,12 @@ import sfo.protocol.model.Target;
 final class Core {
     static final String NODE = "vol";
     static final String REMOTE = "remote";
+    /** Node and export of the volume as it was at one instant. */
+    static final String INSTANT = "instant";
+
+    private static final String BACKING = "backing";
+    private static final String IMAGE = "image";
+    private static final String FILTER = "copy-before-write";
     /** Older agents' exports, which took writes without TLS, have another name: they are opened anew. */
     private static final String TO_PRIMARY = "tls-to-primary";
 
@@ -50,19 +56,23 @@ final class Core {
     static List<String> arguments(Path backing, boolean device, boolean direct, long bytes) {
         Map<String, Object> file = new LinkedHashMap<>();
         file.put("driver", device ? "host_device" : "file");
-        file.put("node-name", "backing");
+        file.put("node-name", BACKING);
         file.put("filename", backing.toString());
         file.put("discard", "unmap");
         file.put("cache", Map.of("direct", direct));
+        return List.of("--blockdev", Json.text(file), "--blockdev", Json.text(volume(BACKING, device, bytes)));
+    }
+
+    private static Map<String, Object> volume(String over, boolean device, long bytes) {
         Map<String, Object> raw = new LinkedHashMap<>();
         raw.put("driver", "raw");
         raw.put("node-name", NODE);
-        raw.put("file", "backing");
+        raw.put("file", over);
         raw.put("discard", "unmap");
         if (device) {
             raw.put("size", bytes); // both sides are equally large, whatever the devices are
         }
-        return List.of("--blockdev", Json.text(file), "--blockdev", Json.text(raw));
+        return raw;
     }
 
     /** Takes writes from a primary, over TCP with TLS; each is on disk before it is acknowledged if {@code durable}. */
@@ -124,7 +134,9 @@ final class Core {
     }
 
     private Optional<String> exported(Call call) throws HostException {
-        return exports(call).stream().filter(id -> !id.equals(MARKS)).findFirst();
+        return exports(call).stream()
+                .filter(id -> !id.equals(MARKS) && !id.equals(INSTANT))
+                .findFirst();
     }
 
     private List<String> exports(Call call) throws HostException {
@@ -191,7 +203,7 @@ final class Core {
      */
     void mark(String bitmap, List<Differences.Range> ranges, long all, Path socket, Exec exec, Call call)
             throws HostException {
-        dropMarks(call); // those of an agent that was killed
+        dropExported(MARKS, call); // those of an agent that was killed
         try {
             daemon.execute(call, "blockdev-add", Map.of("driver", "null-co", "node-name", MARKS, "size", all));
             daemon.execute(
@@ -216,19 +228,59 @@ final class Core {
                     "block-dirty-bitmap-merge",
                     Map.of("node", NODE, "target", bitmap, "bitmaps", List.of(Map.of("node", MARKS, "name", MARKS))));
         } finally {
-            dropMarks(call);
+            dropExported(MARKS, call);
         }
     }
 
-    private void dropMarks(Call call) throws HostException {
-        if (exports(call).contains(MARKS)) {
-            daemon.execute(call, "block-export-del", Map.of("id", MARKS, "mode", "hard"));
+    /** An export, and the node of its name. */
+    private void dropExported(String name, Call call) throws HostException {
+        if (exports(call).contains(name)) {
+            daemon.execute(call, "block-export-del", Map.of("id", name, "mode", "hard"));
         }
-        while (exports(call).contains(MARKS)) {
-            call.check("closing the export of " + MARKS);
+        while (exports(call).contains(name)) {
+            call.check("closing the export of " + name);
             LockSupport.parkNanos(POLL.toNanos());
         }
-        drop(MARKS, call);
+        drop(name, call);
+    }
+
+    /**
+     * Exports the volume as it is now: what is overwritten from now on goes into {@code image} first. Should that fail, or take
+     * seconds, the export breaks, and no client's write does, as it would by a backup job.
+     */
+    void holdInstant(Backing backing, Backing image, Call call) throws HostException {
+        Map<String, Object> file = new LinkedHashMap<>(Map.of("driver", "file", "node-name", IMAGE, "locking", "off"));
+        file.putAll(Map.of("filename", image.path().toString(), "cache", Map.of("direct", image.isWrittenDirectly())));
+        file.putAll(Map.of("discard", "unmap", "detect-zeroes", "unmap"));
+        daemon.execute(call, "blockdev-add", file);
+        Map<String, Object> filter =
+                new LinkedHashMap<>(Map.of("driver", FILTER, "node-name", FILTER, "discard", "unmap"));
+        filter.putAll(Map.of("file", BACKING, "target", IMAGE, "on-cbw-error", "break-snapshot", "cbw-timeout", 3));
+        daemon.execute(call, "blockdev-add", filter);
+        layOver(FILTER, backing, call);
+        Map<String, Object> then =
+                new LinkedHashMap<>(Map.of("driver", "raw", "node-name", INSTANT, "read-only", true));
+        then.putAll(Map.of(
+                "file",
+                Map.of("driver", "snapshot-access", "file", FILTER),
+                "size",
+                backing.volume().bytes()));
+        daemon.execute(call, "blockdev-add", then);
+        daemon.execute(call, "block-export-add", Map.of("type", "nbd", "id", INSTANT, "node-name", INSTANT));
+    }
+
+    /** From wherever {@link #holdInstant} came to. */
+    void dropInstant(Backing backing, Call call) throws HostException {
+        dropExported(INSTANT, call);
+        layOver(BACKING, backing, call);
+        drop(FILTER, call);
+        drop(IMAGE, call);
+    }
+
+    private void layOver(String node, Backing backing, Call call) throws HostException {
+        Map<String, Object> volume =
+                volume(node, backing.isDevice(), backing.volume().bytes());
+        daemon.execute(call, "blockdev-reopen", Map.of("options", List.of(volume)));
     }
 
     void dropBitmap(String name, Call call) throws HostException {

@@ -309,16 +309,29 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         }
         Kept kept = side.kept;
         if (kept == null || kept.failed() || !kept.isOf(record)) {
-            kept = Kept.begin(exec, below(record.volume(), call), data.resolve(record.group()), record, call);
+            kept = Kept.begin(exec, below(side, record.volume(), call), data.resolve(record.group()), record, call);
             side.kept = kept;
         }
         kept.need(call);
         side.kept = null;
     }
 
-    /** The disk below the resource, which can be read whatever its role. */
-    private Backing below(Volume volume, Call call) throws HostException {
-        return new Backing(Path.of(DrbdSide.admin(exec, volume, call, "sh-ll-dev")), volume);
+    /** The disk below the resource, which can be read whatever its role. Its file system has all of it, whatever size the volume was given. */
+    private Backing below(DrbdSide side, Volume volume, Call call) throws HostException {
+        long bytes = side.status(volume, call)
+                .map(DrbdStatus::bytes)
+                .filter(size -> size > 0)
+                .orElseThrow(() -> new HostException("DRBD resource " + DrbdSide.resource(volume)
+                        + " tells no size: drbdadm up " + DrbdSide.resource(volume)));
+        Volume whole = new Volume(
+                volume.name(),
+                bytes,
+                volume.fileSystem(),
+                volume.mode(),
+                volume.onLinkLoss(),
+                volume.port(),
+                volume.backing());
+        return new Backing(Path.of(side.admin(volume, call, "sh-ll-dev")), whole);
     }
 
     @Override
@@ -409,7 +422,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
 
     @Override
     public List<Long> sums(String group, Volume volume, long first, int count, Call call) throws HostException {
-        return below(volume, call).sums(first, count, call);
+        return below(side(group, volume.name()), volume, call).sums(first, count, call);
     }
 
     @Override

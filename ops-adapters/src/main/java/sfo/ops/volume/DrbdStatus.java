@@ -11,6 +11,7 @@ import java.util.Optional;
  * @param connection {@code Connected}, {@code Connecting}, {@code StandAlone}, …
  * @param replication {@code Off}, {@code Established}, {@code SyncSource}, {@code SyncTarget}, …
  * @param outOfSync bytes that the sides are known to differ in
+ * @param bytes of its device
  */
 record DrbdStatus(
         String role,
@@ -19,7 +20,8 @@ record DrbdStatus(
         String disk,
         String peerDisk,
         String replication,
-        long outOfSync) {
+        long outOfSync,
+        long bytes) {
     /** Empty if the resource is not up. */
     static Optional<DrbdStatus> parse(String events) {
         Map<String, String> said = new HashMap<>();
@@ -43,7 +45,8 @@ record DrbdStatus(
                 disk,
                 said.getOrDefault("peer-device peer-disk", "DUnknown"),
                 said.getOrDefault("peer-device replication", "Off"),
-                1024 * Long.parseLong(said.getOrDefault("peer-device out-of-sync", "0"))));
+                1024 * Long.parseLong(said.getOrDefault("peer-device out-of-sync", "0")),
+                1024 * Long.parseLong(said.getOrDefault("device size", "0"))));
     }
 
     boolean isPrimary() {

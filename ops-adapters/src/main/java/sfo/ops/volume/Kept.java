@@ -27,10 +27,10 @@ import sfo.ops.exec.Exec;
 final class Kept {
     private static final int PIECE = 4 << 20;
     /** The agent's journal may lie on the same file system. */
-    private static final long ROOM_LEFT = 128L << 20;
+    static final long ROOM_LEFT = 128L << 20;
 
     private static final Duration PATIENCE = Duration.ofSeconds(3);
-    private static final String UNFINISHED = ".unfinished";
+    static final String UNFINISHED = ".unfinished";
 
     private final Backing backing;
     private final Path folder;
@@ -113,7 +113,7 @@ final class Kept {
     Optional<String> progress() {
         return thread.isAlive()
                 ? Optional.of("what volume " + of.volume().name() + " has alone is copied to " + file + " first: "
-                        + (copied >> 20) + " of " + (of.volume().bytes() >> 20) + " MiB")
+                        + (copied >> 20) + " of " + (backing.volume().bytes() >> 20) + " MiB")
                 : Optional.empty();
     }
 
@@ -153,7 +153,7 @@ final class Kept {
     }
 
     private void needRoom(Exec exec, Call call) throws HostException, IOException {
-        long needed = backing.isDevice() ? of.volume().bytes() : allocated(exec, call);
+        long needed = backing.allocated(exec, call);
         Files.deleteIfExists(unfinished());
         long free = Files.getFileStore(folder).getUsableSpace();
         if (free < needed + ROOM_LEFT) {
@@ -161,11 +161,6 @@ final class Kept {
                     + (free >> 20) + " MiB are free there, and " + ((needed + ROOM_LEFT) >> 20)
                     + " MiB are needed; make room in " + folder);
         }
-    }
-
-    private long allocated(Exec exec, Call call) throws HostException {
-        String blocks = exec.need(call, "stat", "-L", "-c", "%b", backing.path().toString());
-        return 512 * Long.parseLong(blocks.strip());
     }
 
     private void run() {
@@ -195,7 +190,7 @@ final class Kept {
                         StandardOpenOption.CREATE,
                         StandardOpenOption.TRUNCATE_EXISTING,
                         StandardOpenOption.WRITE)) {
-            long size = of.volume().bytes();
+            long size = backing.volume().bytes();
             int length;
             for (long at = 0; at < size && !stopped; at += length) {
                 length = (int) Math.min(PIECE, size - at);

@@ -8,6 +8,7 @@ import java.util.function.BiFunction;
 import sfo.ops.api.HostException;
 import sfo.ops.autoservice.Place;
 import sfo.ops.autoservice.SnapshotVolume;
+import sfo.ops.autoservice.Snapshots;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 
@@ -16,12 +17,20 @@ public final class MountedVolumes implements Place {
     private final Exec exec;
     private final Zfs zfs;
     private final BiFunction<String, String, Path> mountPoints;
+    private final Below below;
 
-    public MountedVolumes(Exec exec, BiFunction<String, String, Path> mountPoints) {
-        this(exec, new Zfs(exec, List.of()), mountPoints);
+    /** Who takes snapshots of a volume's blocks, if anybody does. */
+    @FunctionalInterface
+    public interface Below {
+        Optional<Snapshots> of(String group, String volume) throws HostException;
     }
 
-    MountedVolumes(Exec exec, Zfs zfs, BiFunction<String, String, Path> mountPoints) {
+    public MountedVolumes(Exec exec, BiFunction<String, String, Path> mountPoints, Below below) {
+        this(exec, new Zfs(exec, List.of()), mountPoints, below);
+    }
+
+    MountedVolumes(Exec exec, Zfs zfs, BiFunction<String, String, Path> mountPoints, Below below) {
+        this.below = below;
         this.exec = exec;
         this.zfs = zfs;
         this.mountPoints = mountPoints;
@@ -58,6 +67,12 @@ public final class MountedVolumes implements Place {
             case "zfs", "fuse.zfs" -> Optional.of(new PoolVolume(exec, zfs, mount.source()));
             default -> Optional.empty();
         });
+    }
+
+    @Override
+    public Optional<? extends Snapshots> anySnapshots(String group, String volume) throws HostException {
+        Optional<SnapshotVolume> own = snapshots(group, volume);
+        return own.isPresent() ? own : below.of(group, volume);
     }
 
     @Override

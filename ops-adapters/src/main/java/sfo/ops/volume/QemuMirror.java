@@ -14,6 +14,7 @@ import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
+import sfo.ops.autoservice.Snapshots;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Tools;
 import sfo.protocol.model.Claim;
@@ -74,6 +75,14 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     /** The file or device that is the volume while it is primary here. */
     public Path disk(String group, String volume) {
         return side(group, volume).front.disk();
+    }
+
+    /** Of the blocks of a volume; empty if it is none of these. */
+    public Optional<Snapshots> snapshots(String group, String volume) throws HostException {
+        Side side = side(group, volume);
+        return side.record()
+                .map(MirrorRecord::volume)
+                .map(it -> new Images(exec, side, backing(group, it), keptFolder(group, it)));
     }
 
     @Override

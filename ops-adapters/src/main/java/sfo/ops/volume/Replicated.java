@@ -2,6 +2,7 @@ package sfo.ops.volume;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
@@ -127,6 +128,33 @@ abstract class Replicated {
 
     /** Takes such a stream; what is there of it afterwards is {@link #finish finished} by its caller, or removed. */
     abstract void receive(String name, Source stream, Call call) throws IOException, HostException;
+
+    /** Of a primary: bytes that are known to have been written since the last snapshot that both sides have. */
+    long unsent(Call call) throws HostException {
+        return 0;
+    }
+
+    // --- a stream that was cut off, where the file system can go on with one
+
+    /** Of a replica: says how far a stream came, of which it keeps that part; empty if it keeps none. */
+    String resumeToken(Call call) throws HostException {
+        return "";
+    }
+
+    /** Gives that part up. */
+    void dropPart(Call call) throws HostException {}
+
+    /**
+     * What is still to be sent of a snapshot.
+     *
+     * @param taken not later than it was
+     */
+    record Rest(String name, Instant taken, Streaming stream) {}
+
+    /** Of a primary: what follows on a replica's token; empty if that is of no snapshot here. */
+    Optional<Rest> rest(String token, Call call) throws HostException {
+        return Optional.empty();
+    }
 
     /** Names of those that both sides have, or had, oldest first. */
     List<String> snapshots(Call call) throws HostException {

@@ -1,9 +1,7 @@
 package sfo.ops.volume;
 
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -12,7 +10,6 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
-import sfo.ops.exec.Streaming;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 
@@ -29,7 +26,6 @@ final class Resync {
     /** Large disks take days. */
     private static final Duration LIMIT = Duration.ofDays(30);
 
-    private static final Duration FROZEN = Duration.ofSeconds(4);
     /** Where nothing can be frozen, as a pool, a write may come between the last copy and the mirror. */
     private static final int LAST_ROUNDS = 10;
 
@@ -108,10 +104,7 @@ final class Resync {
         if (stopped) {
             return false; // and nobody would end what begins now
         }
-        // any other is a bind mount of it
-        Optional<Path> point = Mounts.of(side.front.disk()).stream().findFirst().map(Mounts.Mount::point);
-        Optional<Streaming> thaws = point.isPresent() ? Optional.of(freeze(point.get(), call)) : Optional.empty();
-        try {
+        return Frozen.during(exec, side.front.disk(), call, () -> {
             for (int round = 0; round < LAST_ROUNDS && !stopped; round++) {
                 side.jobs.endJobs(call);
                 side.jobs.copyDirty(bitmap, false, call);
@@ -128,17 +121,7 @@ final class Resync {
                 }
             }
             return false;
-        } finally {
-            if (point.isPresent()
-                    && exec.run(
-                                    Call.within(Duration.ofSeconds(10)),
-                                    "fsfreeze",
-                                    "--unfreeze",
-                                    point.get().toString())
-                            .ok()) {
-                thaws.ifPresent(Streaming::close);
-            }
-        }
+        });
     }
 
     /** @return false if they cannot be compared */
@@ -188,31 +171,6 @@ final class Resync {
     /** Bytes; as if there were some if the bitmap is gone. */
     private long left(Call call) throws HostException {
         return side.core.bitmaps(call).getOrDefault(bitmap, 1L);
-    }
-
-    /**
-     * Should the agent die now, another process thaws it: clients wait seconds, never for ever.
-     *
-     * @return that process, to be closed once it is thawed
-     */
-    private Streaming freeze(Path point, Call call) throws HostException {
-        Streaming thaws = exec.stream(List.of(
-                "setsid",
-                "find",
-                point.toString(),
-                "-maxdepth",
-                "0",
-                "-exec",
-                "sleep",
-                String.valueOf(FROZEN.toSeconds()),
-                ";",
-                "-exec",
-                "fsfreeze",
-                "--unfreeze",
-                "{}",
-                ";"));
-        exec.need(call, "fsfreeze", "--freeze", point.toString());
-        return thaws;
     }
 
     private void fail(HostException why) {

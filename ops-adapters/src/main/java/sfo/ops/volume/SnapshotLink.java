@@ -35,6 +35,9 @@ final class SnapshotLink implements AutoCloseable {
     /** Before the name of the last snapshot that both sides have, where the replica has later ones: it answers when they are gone. */
     static final String BACK_TO = "<";
 
+    /** Before the name of a snapshot of which only that is sent which follows on the replica's resume token. */
+    static final String REST_OF = ">";
+
     private final Socket wire;
     private final DataInputStream in;
     private final DataOutputStream out;
@@ -149,17 +152,21 @@ final class SnapshotLink implements AutoCloseable {
         }
     }
 
+    boolean isClosed() {
+        return wire.isClosed();
+    }
+
     /** From any thread. The wire itself: TLS would wait to say goodbye. */
     @Override
     public void close() {
-        Streaming running = command;
-        if (running != null) {
-            running.close();
-        }
         try {
             wire.close();
         } catch (IOException gone) {
             // nothing is left to close
+        }
+        Streaming running = command;
+        if (running != null) {
+            running.close();
         }
     }
 }

@@ -89,7 +89,14 @@ final class SnapshotReceiver implements AutoCloseable {
             heardAt = System.nanoTime();
             List<String> here = volume.snapshots(call());
             from.say(String.join(" ", here));
+            String token = volume.resumeToken(call());
+            from.say(token);
             String name = from.hear();
+            if (name.startsWith(SnapshotLink.REST_OF)) {
+                name = name.substring(SnapshotLink.REST_OF.length());
+            } else if (!token.isEmpty()) {
+                volume.dropPart(call());
+            }
             if (name.startsWith(SnapshotLink.BACK_TO)) {
                 String common = name.substring(SnapshotLink.BACK_TO.length());
                 volume.backTo(common, call());
@@ -116,7 +123,7 @@ final class SnapshotReceiver implements AutoCloseable {
         }
     }
 
-    /** What came of one that was cut off is not left: it may be all that the pool had room for. */
+    /** What came of one that fails here is not left: it may be all that the pool had room for. One that is cut off may go on. */
     private void receive(SnapshotLink from, String name) throws IOException, HostException {
         volume.removeUnfinished(call());
         try {
@@ -130,6 +137,9 @@ final class SnapshotReceiver implements AutoCloseable {
             volume.finish(name, call());
         } catch (IOException | HostException e) {
             volume.removeUnfinished(call());
+            if (e instanceof HostException && !from.isClosed()) {
+                volume.dropPart(call());
+            }
             throw e;
         }
     }

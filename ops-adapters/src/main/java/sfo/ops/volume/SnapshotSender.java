@@ -62,6 +62,7 @@ final class SnapshotSender {
         connected(to -> {
             Optional<String> here = volume.last(call);
             Optional<String> there = names(to.hear()).stream().reduce((earlier, later) -> later);
+            to.hear(); // its resume token
             if (here.isEmpty() || !here.equals(there)) {
                 throw new HostException(
                         "volume " + target.volume() + " has " + here.orElse("no snapshot") + " here, and "
@@ -69,6 +70,7 @@ final class SnapshotSender {
                                 + ": not what was handed over; try again once it is replicated");
             }
             confirm(to, here.get(), QemuMirror.now());
+            return true;
         });
     }
 
@@ -146,32 +148,48 @@ final class SnapshotSender {
     }
 
     private void send() throws HostException {
-        connected(to -> {
-            List<String> there = names(to.hear());
-            volume.finishThoseOf(there, call());
-            Optional<String> common =
-                    volume.snapshots(call()).stream().filter(there::contains).reduce((earlier, later) -> later);
-            if (common.isPresent() && !there.get(there.size() - 1).equals(common.get())) {
-                to.say(SnapshotLink.BACK_TO + common.get());
-                need(to, common.get());
-            }
-            Instant when = QemuMirror.now();
-            if (common.isPresent() && volume.isAsIn(common.get(), call())) {
-                confirm(to, common.get(), when);
-            } else {
-                volume.removeUnfinished(call());
-                String name = volume.take(there, call());
-                to.say(name);
-                to.say(age(when));
-                try (Streaming changes = volume.send(name, common)) {
-                    to.send(changes, () -> ended.getCount() > 0 ? limit : 0);
-                }
-                need(to, name);
-                volume.finish(name, call());
-            }
-            listener.delivered(this, when);
-            volume.removeOld(call());
-        });
+        boolean all;
+        do {
+            all = connected(this::sendNext);
+        } while (!all && (ended.getCount() > 0 || last.isPresent()));
+    }
+
+    /** The rest of one that was cut off, or else one of now. */
+    private boolean sendNext(SnapshotLink to) throws IOException, HostException {
+        List<String> there = names(to.hear());
+        volume.finishThoseOf(there, call());
+        Optional<Replicated.Rest> rest = volume.rest(to.hear(), call());
+        if (rest.isPresent()) {
+            deliver(to, SnapshotLink.REST_OF, rest.get());
+            return false;
+        }
+        Optional<String> common =
+                volume.snapshots(call()).stream().filter(there::contains).reduce((earlier, later) -> later);
+        if (common.isPresent() && !there.get(there.size() - 1).equals(common.get())) {
+            to.say(SnapshotLink.BACK_TO + common.get());
+            need(to, common.get());
+        }
+        Instant when = QemuMirror.now();
+        if (common.isPresent() && volume.isAsIn(common.get(), call())) {
+            confirm(to, common.get(), when);
+        } else {
+            volume.removeUnfinished(call());
+            String name = volume.take(there, call());
+            deliver(to, "", new Replicated.Rest(name, when, volume.send(name, common)));
+        }
+        listener.delivered(this, when);
+        volume.removeOld(call());
+        return true;
+    }
+
+    private void deliver(SnapshotLink to, String how, Replicated.Rest snapshot) throws IOException, HostException {
+        try (Streaming changes = snapshot.stream()) {
+            to.say(how + snapshot.name());
+            to.say(age(snapshot.taken()));
+            to.send(changes, () -> ended.getCount() > 0 ? limit : 0);
+        }
+        need(to, snapshot.name());
+        volume.finish(snapshot.name(), call());
     }
 
     private static List<String> names(String heard) {
@@ -197,14 +215,15 @@ final class SnapshotSender {
     }
 
     private interface Talk {
-        void with(SnapshotLink to) throws IOException, HostException;
+        /** @return whether the other side has all that was written before it began */
+        boolean with(SnapshotLink to) throws IOException, HostException;
     }
 
-    private void connected(Talk talk) throws HostException {
+    private boolean connected(Talk talk) throws HostException {
         try (SnapshotLink to = SnapshotLink.to(target, keys.get())) {
             link = to;
             to.say(target.export());
-            talk.with(to);
+            return talk.with(to);
         } catch (IOException e) {
             throw new HostException(
                     "snapshots of volume " + target.volume() + " do not arrive on " + target.host() + ": "

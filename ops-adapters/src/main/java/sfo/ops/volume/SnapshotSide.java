@@ -82,10 +82,12 @@ final class SnapshotSide {
         MirrorRecord record = file.need();
         String missing = "";
         String aside;
+        long unsent = 0;
         try {
             Replicated.Seen seen = volume.look(call);
             missing = seen.missing();
             aside = missing.isEmpty() ? beside(seen.kept()) : missing;
+            unsent = missing.isEmpty() && isPrimary(record) ? volume.unsent(call) : 0;
         } catch (HostException e) {
             aside = "what is there now is not known: " + e.getMessage(); // it counts as what it was last
         }
@@ -109,7 +111,7 @@ final class SnapshotSide {
                 && file.lastAlive(record).plus(patience).isBefore(QemuMirror.now());
         // a hand-over waits for one that is under way, before anything is taken down for it
         Sync sync = takesLong ? Sync.SYNCING : record.sync();
-        return upTo(record).state(record.role(), sync, 0, join(detail, aside));
+        return upTo(record).state(record.role(), sync, unsent, join(detail, aside));
     }
 
     private static String beside(List<String> kept) {

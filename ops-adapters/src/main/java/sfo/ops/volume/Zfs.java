@@ -22,7 +22,7 @@ import sfo.ops.exec.Streaming;
 import sfo.ops.exec.Tools;
 
 /**
- * The host's own ZFS, OpenZFS or zfs-fuse, by its commands, with only such options as both know. Pools are known by their
+ * The host's own ZFS, OpenZFS or zfs-fuse, by its commands, with such options as both know unless that is said. Pools are known by their
  * number (guid), which the device says too: a name may be anybody's.
  */
 final class Zfs {
@@ -275,6 +275,31 @@ final class Zfs {
         }
         throw new HostException(
                 "cannot look at dataset " + dataset + ": " + output.err().strip());
+    }
+
+    /** Of a property that only later versions have. */
+    Optional<String> ifKnown(String property, String dataset, Call call) throws HostException {
+        Exec.Output output = run(call, "zfs", "get", "-H", "-o", "value", property, dataset);
+        return output.ok() ? Optional.of(output.out().strip()) : Optional.empty();
+    }
+
+    /** Bytes, or seconds since 1970. */
+    long number(String property, String dataset, Call call) throws HostException {
+        String value = need(call, "zfs", "get", "-H", "-p", "-o", "value", property, dataset)
+                .strip();
+        if (!value.matches("\\d{1,18}")) {
+            throw new HostException(
+                    "zfs get says that " + property + " of " + dataset + " is \"" + value + "\"; expected a number");
+        }
+        return Long.parseLong(value);
+    }
+
+    /** Whether it keeps what came of a stream that is cut off. Source: zfs-receive(8), {@code -s}. */
+    boolean resumes(String pool, Call call) throws HostException {
+        return run(call, "zpool", "get", "-H", "-o", "value", "feature@extensible_dataset", pool)
+                .out()
+                .strip()
+                .matches("enabled|active");
     }
 
     boolean isThere(String dataset, Call call) throws HostException {

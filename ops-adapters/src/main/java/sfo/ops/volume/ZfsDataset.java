@@ -3,6 +3,7 @@ package sfo.ops.volume;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +32,7 @@ final class ZfsDataset extends Replicated {
     /** How ZFS refuses what does not follow on what it has. */
     private static final Pattern CHANGED = Pattern.compile("has been modified|does not match incremental source");
 
+    private static final Pattern TOKEN = Pattern.compile("\\d+(-[0-9a-f]+){3}");
     private static final Set<String> RESERVED = Set.of("reservation", "refreservation");
     /** The first that lets a snapshot go when the last clone of it does. */
     private static final int VERSION = 18;
@@ -166,6 +168,7 @@ final class ZfsDataset extends Replicated {
     void open(Call call) throws HostException {
         if (!exists(call)) {
             unmount(call); // somebody may have looked into the replica
+            dropPart(call);
             Optional<String> last = last(call);
             if (last.isPresent() && isNewest(last.get(), call)) {
                 zfs.needFree(
@@ -392,6 +395,55 @@ final class ZfsDataset extends Replicated {
         return zfs.stream(words.toArray(String[]::new));
     }
 
+    /** Where ZFS does not count it, it is at least what the dataset has grown by, and what that snapshot alone still has. */
+    @Override
+    long unsent(Call call) throws HostException {
+        Optional<String> last = last(call);
+        if (last.isEmpty()) {
+            return zfs.number("referenced", dataset, call);
+        }
+        String then = at(last.get());
+        String written = "written@" + SNAPSHOT + last.get();
+        return zfs.ifKnown(written, dataset, call).isPresent()
+                ? zfs.number(written, dataset, call)
+                : Math.max(
+                        0,
+                        zfs.number("referenced", dataset, call)
+                                - zfs.number("referenced", then, call)
+                                + zfs.number("used", then, call));
+    }
+
+    @Override
+    String resumeToken(Call call) throws HostException {
+        return zfs.ifKnown("receive_resume_token", dataset, call)
+                .filter(TOKEN.asMatchPredicate())
+                .orElse("");
+    }
+
+    @Override
+    void dropPart(Call call) throws HostException {
+        if (!resumeToken(call).isEmpty()) {
+            zfs.needFree(call, "zfs", "receive", "-A", dataset);
+        }
+    }
+
+    /** A token may name any snapshot of this host: only one that was on its way is sent. */
+    @Override
+    Optional<Rest> rest(String token, Call call) throws HostException {
+        if (!TOKEN.matcher(token).matches()) {
+            return Optional.empty();
+        }
+        Exec.Output trial = zfs.run(call, "zfs", "send", "-nP", "-t", token);
+        for (String name : names(call)) {
+            if (trial.ok() && name.endsWith(UNFINISHED) && trial.out().contains("\t" + at(name) + "\t")) {
+                Instant taken = Instant.ofEpochSecond(zfs.number("creation", at(name), call));
+                return Optional.of(
+                        new Rest(name.replace(UNFINISHED, ""), taken, zfs.stream("zfs", "send", "-t", token)));
+            }
+        }
+        return Optional.empty();
+    }
+
     @Override
     void backTo(String name, Call call) throws HostException {
         super.backTo(name, call);
@@ -413,6 +465,9 @@ final class ZfsDataset extends Replicated {
         List<String> words = new ArrayList<>(List.of("zfs", "receive", "-u"));
         if (last.isEmpty()) {
             words.add("-F");
+        }
+        if (zfs.resumes(pool(), call)) {
+            words.add("-s");
         }
         words.add(at(unfinished(name)));
         try (Streaming receive = zfs.stream(words.toArray(String[]::new))) {

@@ -57,7 +57,8 @@ class BtrfsServicesTest {
         host = new VolumeServices(
                 dir.resolve("run"),
                 exec,
-                new MountedVolumes(exec, (group, volume) -> dir.resolve(group).resolve(volume)));
+                new MountedVolumes(
+                        exec, (group, volume) -> dir.resolve(group).resolve(volume), (g, v) -> Optional.empty()));
     }
 
     @AfterEach
@@ -85,7 +86,8 @@ class BtrfsServicesTest {
         assertThat(host.snapshots(GROUP, snap, call())).containsExactly("snap-2");
         Services.takeAway(host.adapter());
         exec.need(call(), "umount", mount.toString());
-        assertThatThrownBy(() -> new MountedVolumes(exec, (g, v) -> mount).root(GROUP, "tank"))
+        assertThatThrownBy(
+                        () -> new MountedVolumes(exec, (g, v) -> mount, (g, v) -> Optional.empty()).root(GROUP, "tank"))
                 .hasMessageContaining("is not mounted");
     }
 

@@ -1,7 +1,7 @@
 package sfo.ops.iscsi;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static sfo.ops.share.GroupHostLab.ADDRESS;
 
 import java.io.RandomAccessFile;
@@ -19,8 +19,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
-import sfo.ops.api.Adapter;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import sfo.ops.OnOwnKernel;
 import sfo.ops.api.CommandsContract;
+import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.share.GroupHostLab;
 import sfo.protocol.model.IscsiTarget;
@@ -32,6 +35,7 @@ import sfo.protocol.plan.Resource.IscsiServer;
 /** A group's targets in LIO, with libiscsi's and QEMU's initiators on the other end of the wire. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ResourceLock("group hosts")
+@OnOwnKernel
 class KernelIscsiServerTest extends CommandsContract<IscsiServer> {
     private static final long BYTES = 16L << 20;
     private static final String ME = "iqn.2024-07.internal.example:me";
@@ -49,8 +53,6 @@ class KernelIscsiServerTest extends CommandsContract<IscsiServer> {
     @BeforeEach
     void lab() throws Exception {
         GroupHostLab.assumeHost("iscsi-inq", "qemu-io");
-        List<?> lacks = adapter().lacks();
-        assumeTrue(lacks.isEmpty(), "skipped: this host lacks " + lacks + "; it-tests/bin/vm-testbed contract runs it");
         lab = new GroupHostLab("lio");
     }
 
@@ -65,8 +67,8 @@ class KernelIscsiServerTest extends CommandsContract<IscsiServer> {
     }
 
     @Override
-    protected Adapter<IscsiServer> adapter() {
-        return new KernelIscsiAdapter(exec);
+    protected KernelIscsiAdapter adapter() {
+        return new KernelIscsiAdapter(new LioModules(exec));
     }
 
     private IscsiServer server(IscsiTarget... targets) {
@@ -174,6 +176,36 @@ class KernelIscsiServerTest extends CommandsContract<IscsiServer> {
             assertThat(as("esx-1%wrong-secret-12@", vm).ok()).isFalse();
             assertThat(as("esx-1%" + SECRET + "@", vm).out()).contains("SFO");
         }
+    }
+
+    @Test
+    void aHundredDisksAnswerAndAreNoProcess() throws Exception {
+        IscsiTarget vm = target("vm", 1, 100);
+        adapter().apply(server(vm), call());
+        new AnsweringTargetsAdapter((group, volume) -> dir.resolve("vol"))
+                .apply(new AnsweringTargets(lab.group, List.of(vm), ADDRESS), call());
+        assertThat(lab.processes()).isEmpty();
+    }
+
+    /** Also one that has no portal yet, or has it elsewhere than ours do. */
+    @ParameterizedTest
+    @ValueSource(strings = {"tpgt_1/lun/lun_0", "tpgt_2"})
+    void aTargetOfTheHostItselfIsNamedAndNeverTouched(String part) throws Exception {
+        IscsiTarget vm = target("vm", 1, 1);
+        new LioModules(exec).load(call());
+        Path own = Files.createDirectories(TARGETS.resolve(vm.iqn()).resolve(part));
+        assertThat(adapter().taken(lab.group, List.of(vm), call())).hasSize(1);
+        assertThatThrownBy(() -> adapter().apply(server(vm), call()))
+                .hasMessageContaining(vm.iqn() + " is one of this host itself; targetcli /iscsi delete");
+        adapter().revert(server(vm), Facts.NOTHING, call());
+        assertThat(own).exists();
+
+        Files.delete(own);
+        adapter().apply(server(vm), call());
+        assertThat(adapter().taken(lab.group, List.of(vm), call())).isEmpty();
+        assertThat(adapter().taken("other", List.of(vm), call()))
+                .extracting(Lack::what)
+                .containsExactly("target " + vm.iqn() + " is served here for group " + lab.group);
     }
 
     private Exec.Output as(String login, IscsiTarget target) throws Exception {

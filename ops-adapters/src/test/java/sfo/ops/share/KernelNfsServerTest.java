@@ -3,7 +3,6 @@ package sfo.ops.share;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static sfo.ops.share.GroupHostLab.ADDRESS;
 import static sfo.ops.share.GroupHostLab.share;
 
@@ -18,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
+import sfo.ops.OnOwnKernel;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.CommandsContract;
 import sfo.protocol.model.Share;
@@ -28,6 +28,7 @@ import sfo.protocol.plan.Resource.NfsServer;
 /** The kernel's NFS server in a group host, with libnfs clients on the other end of the wire. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ResourceLock("group hosts")
+@OnOwnKernel
 class KernelNfsServerTest extends CommandsContract<NfsServer> {
     @TempDir
     @SuppressWarnings("NullAway.Init")
@@ -39,8 +40,6 @@ class KernelNfsServerTest extends CommandsContract<NfsServer> {
     @BeforeEach
     void lab() throws Exception {
         GroupHostLab.assumeHost("nfs-cat", "nfs-cp");
-        List<?> lacks = new KernelNfsAdapter(exec, new GroupServers(exec, dir)).lacks();
-        assumeTrue(lacks.isEmpty(), "skipped: this host lacks " + lacks + "; it-tests/bin/vm-testbed contract runs it");
         lab = new GroupHostLab("knfs");
         for (String folder : List.of("one", "two")) {
             Path path = Files.createDirectories(dir.resolve("vol").resolve(folder));

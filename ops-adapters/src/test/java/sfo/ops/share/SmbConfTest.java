@@ -59,6 +59,8 @@ class SmbConfTest {
         assertThatThrownBy(() -> SmbConf.render(server(share("Docs", 1, Map.of("comment", value))), RUN))
                 .isInstanceOf(HostException.class)
                 .hasMessageContaining("comment = '" + value + "'");
+        assertThatThrownBy(() -> SmbConf.render(server(share("Docs", 1, Map.of("valid users", value))), RUN))
+                .hasMessageContaining("valid users = '" + value + "'");
     }
 
     @Test

@@ -1,16 +1,15 @@
 package sfo.ops.volume;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static sfo.ops.volume.MirrorRig.GROUP;
 import static sfo.ops.volume.MirrorRig.claim;
 
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import sfo.ops.OnOwnKernel;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.CommandsContract;
 import sfo.protocol.model.Volume;
@@ -19,6 +18,7 @@ import sfo.protocol.plan.Resource.PrimaryVolume;
 
 /** A replica on DRBD that lost its primary is promoted, and put back. It needs a kernel of its own, and a resource r0 that was equal. */
 @Timeout(120)
+@OnOwnKernel
 class DrbdPrimaryTest extends CommandsContract<PrimaryVolume> {
     /** Of all tests: for DRBD, a volume that was promoted once alone has writes that its other side lacks. */
     @TempDir
@@ -29,9 +29,6 @@ class DrbdPrimaryTest extends CommandsContract<PrimaryVolume> {
 
     @BeforeEach
     void start() throws Exception {
-        assumeTrue(
-                Files.exists(Path.of("/proc/drbd")),
-                "skipped: no resource of DRBD is up here; it-tests/bin/vm-testbed contract runs it");
         String backing = Volume.DRBD + "r0";
         volume = new Volume(
                 "tank",

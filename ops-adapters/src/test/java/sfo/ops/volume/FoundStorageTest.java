@@ -12,6 +12,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,7 +24,7 @@ import sfo.protocol.control.Views.StorageView;
 import sfo.protocol.model.Volume;
 
 /** On what DRBD 9.22's utilities and zfs-fuse print; the btrfs is a real one. */
-@Timeout(60)
+@Timeout(180)
 @ResourceLock("mounts")
 class FoundStorageTest {
     private static final String RESOURCES = """
@@ -47,6 +48,7 @@ class FoundStorageTest {
     private static final String POOLS = "'zpool list'*) printf 'tank\\t1.50G\\tONLINE\\n' ;;\n";
 
     private final Exec exec = new Exec();
+    private final AtomicInteger commands = new AtomicInteger();
 
     @TempDir
     @SuppressWarnings("NullAway.Init")
@@ -175,6 +177,12 @@ class FoundStorageTest {
             Mounts.unmount(exec, pool, call());
             exec.need(call(), "mount", "-o", "loop,subvol=@home", image.toString(), home.toString());
             assertThat(subvolumes(home)).containsExactly("/home/bob");
+
+            int forOne = commands.getAndSet(0);
+            String many = "seq -f \"$0/user-%g\" 1000 | xargs -n 1 btrfs -q subvolume create";
+            exec.need(Call.within(Duration.ofMinutes(2)), "sh", "-c", many, home.toString());
+            assertThat(subvolumes(home)).hasSize(1001);
+            assertThat(commands).as("commands, however many there are").hasValueLessThanOrEqualTo(forOne);
         } finally {
             Mounts.unmount(exec, home, call());
             Mounts.unmount(exec, pool, call());
@@ -183,7 +191,11 @@ class FoundStorageTest {
 
     /** Below the test's folder: the host may have others. */
     private List<String> subvolumes(Path point) {
-        List<StorageView> found = new FoundStorage(exec, folder).list(Volume.SUBVOLUME::equals, call());
+        Exec counted = new Exec(argv -> {
+            commands.incrementAndGet();
+            return argv;
+        });
+        List<StorageView> found = new FoundStorage(counted, folder).list(Volume.SUBVOLUME::equals, call());
         assertThat(found).extracting(StorageView::trouble).containsExactly("");
         return found.get(0).found().stream()
                 .map(one -> one.name().substring(Volume.SUBVOLUME.length()))

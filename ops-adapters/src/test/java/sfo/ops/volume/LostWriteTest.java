@@ -100,9 +100,11 @@ class LostWriteTest {
         Target target = rig.b.in(() -> {
             rig.b.mirror.closeTarget(GROUP, volume, false, call());
             Target made = rig.b.mirror.openTarget(GROUP, volume, FIRST, false, call());
-            Core core = rig.b.mirror.side(GROUP, "v1").core;
-            core.stopExport(call());
-            core.exportTcp(made.host(), made.port(), made.export(), false, call());
+            rig.b.mirror.with(GROUP, "v1", side -> {
+                Secondary.stopExport(side, call()); // a tries to connect again meanwhile, by which QEMU may hang
+                rig.b.mirror.startCore(side, volume, call());
+                side.core.exportTcp(made.host(), made.port(), made.export(), false, call());
+            });
             return made;
         });
         rig.a.in(() -> {

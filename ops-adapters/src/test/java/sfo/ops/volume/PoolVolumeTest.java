@@ -67,7 +67,7 @@ class PoolVolumeTest {
     }
 
     private SnapshotVolume volume(List<String> within) throws Exception {
-        return new MountedVolumes(exec, new Zfs(exec, within), (g, v) -> folder.resolve(v))
+        return new MountedVolumes(exec, new Zfs(exec, within), (g, v) -> folder.resolve(v), (g, v) -> Optional.empty())
                 .snapshots("g1", "tank")
                 .orElseThrow();
     }

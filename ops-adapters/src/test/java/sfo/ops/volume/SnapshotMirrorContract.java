@@ -68,7 +68,8 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
     Appliance a;
     Appliance b;
     private int port;
-    private Duration every = Duration.ofMillis(300);
+    /** A machine of the testbed takes seconds for the commands of one round. */
+    private Duration every = Duration.ofMillis(Boolean.getBoolean("sfo.testbed") ? 4000 : 300);
 
     /** What an appliance has its volumes in, and what an operator does and sees there. */
     interface Pool {
@@ -257,7 +258,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         }
     }
 
-    private void connect(Appliance from, Appliance to, Claim claim) throws HostException {
+    void connect(Appliance from, Appliance to, Claim claim) throws HostException {
         Target target = to.mirror.openTarget(GROUP, to.volume, claim, false, call());
         from.mirror.connect(GROUP, from.volume, claim, target, false, Mirror.OtherSide.EQUAL, call());
     }
@@ -399,11 +400,11 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         Awaitility.await("its reason")
                 .atMost(Duration.ofSeconds(30))
                 .until(() -> NO_ROOM.matcher(b.state().detail()).find());
-        assertThat(b.pool.has("first", a.tank().resolve("first"))).isTrue();
         assertThat(b.pool.snapshots())
                 .as("the room of what was cut off is free again")
                 .noneMatch(name -> name.endsWith(".unfinished"));
-        b.pool.free();
+        b.pool.free(); // to look at it takes room, too
+        assertThat(b.pool.has("first", a.tank().resolve("first"))).isTrue();
         link(a, b, FIRST);
         awaitSame("large");
         assertThat(b.state().detail()).startsWith("by snapshots");
@@ -487,7 +488,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         assertThat(b.tank().resolve("more")).exists();
     }
 
-    private static String unfinished(Appliance at) throws Exception {
+    static String unfinished(Appliance at) throws Exception {
         return at.pool.snapshots().stream()
                 .filter(name -> name.endsWith(".unfinished"))
                 .map(name -> name.replace(".unfinished", ""))

@@ -16,6 +16,9 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import sfo.ops.OnOwnKernel;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
@@ -27,8 +30,10 @@ import sfo.protocol.plan.Resource.MirroredVolume;
 import sfo.protocol.plan.Resource.MountedVolume;
 import sfo.protocol.plan.Resource.PrimaryVolume;
 
-/** Each appliance has a pool of its own, of one zfs-fuse. */
+/** Each appliance has a pool of its own, of one zfs-fuse; or of the kernel's OpenZFS, on a machine of the testbed. */
 class ZfsSnapshotsTest extends SnapshotMirrorContract {
+    private static final boolean OPEN_ZFS = Boolean.getBoolean("sfo.testbed");
+
     /** Of all tests: most of them end sooner than one starts. */
     private static @Nullable ZfsDaemon daemon;
 
@@ -56,8 +61,8 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
 
     @Override
     void endPools() throws Exception {
-        if (daemon != null) {
-            Zfs zfs = new Zfs(exec, daemon.within());
+        if (daemon != null || OPEN_ZFS) {
+            Zfs zfs = hostZfs();
             for (Zfs.Pool pool : zfs.pools(call())) {
                 Awaitility.await("the end of the last round") // of a sender that was just told to stop
                         .atMost(Duration.ofSeconds(30))
@@ -65,6 +70,10 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
                                 .ok());
             }
         }
+    }
+
+    private Zfs hostZfs() throws Exception {
+        return new Zfs(exec, OPEN_ZFS ? List.of() : begun(exec).within());
     }
 
     private static Path disks() throws IOException {
@@ -91,6 +100,68 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
             Mounts.unmount(exec, disks(), Call.within(Duration.ofSeconds(30)));
             ZfsDaemon.unshare(exec, home);
         }
+    }
+
+    @Test
+    void aPrimarySaysHowManyBytesItsReplicaLacks() throws Exception {
+        a.restartAgent();
+        a.write("alone", 4);
+        zfs(a.pool).set("sfo:look", "now", a.volume.dataset().orElseThrow(), call()); // it counts what is written out
+        assertThat(a.state().bytesBehind()).isBetween(4L << 20, 5L << 20);
+        link(a, b, FIRST);
+        assertThat(a.state().bytesBehind()).isLessThan(1L << 20);
+    }
+
+    /** Its name, had it arrived. */
+    private String cutOff() throws Exception {
+        a.limit = 1 << 20;
+        a.restartAgent();
+        a.write("long", 30);
+        connect(a, b, FIRST);
+        Awaitility.await("some of it is there").atMost(Duration.ofSeconds(30)).until(b.pool::hasSome);
+        a.limit = 0;
+        a.restartAgent();
+        b.restartAgent();
+        assertThat(b.mirror.of(GROUP, b.volume).resumeToken(call())).isNotEmpty();
+        return unfinished(a);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @OnOwnKernel
+    void aStreamThatWasCutOffGoesOnWhereItEndedAndWhatWasWrittenSinceFollows(boolean first) throws Exception {
+        if (first) {
+            b.mirror.destroy(GROUP, b.volume, call());
+            b.mirror.create(GROUP, b.volume, call());
+        }
+        String begun = cutOff();
+        a.write("later", 1);
+        link(a, b, FIRST);
+        assertThat(b.pool.snapshots())
+                .as("one that begins anew has another name")
+                .contains(begun);
+        assertThat(b.pool.has("later", a.tank().resolve("later"))).isTrue();
+        awaitSame("long");
+    }
+
+    @Test
+    @OnOwnKernel
+    void thePartOfASnapshotThatItsPrimaryNoLongerHasIsGivenUp() throws Exception {
+        String begun = cutOff();
+        a.mirror.of(GROUP, a.volume).removeUnfinished(call());
+        link(a, b, FIRST);
+        assertThat(b.pool.snapshots()).doesNotContain(begun);
+        awaitSame("long");
+    }
+
+    @Test
+    @OnOwnKernel
+    void aSurvivorServesNothingOfSuchAPart() throws Exception {
+        cutOff();
+        b.serve(SECOND);
+        assertThat(b.tank().resolve("first")).exists();
+        assertThat(b.tank().resolve("long")).doesNotExist();
+        assertThat(b.mirror.of(GROUP, b.volume).resumeToken(call())).isEmpty();
     }
 
     @Test
@@ -149,7 +220,7 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
         private final String tank;
 
         Zpool(String appliance) throws Exception {
-            zfs = new Zfs(exec, begun(exec).within());
+            zfs = hostZfs();
             pool = folder.getFileName() + "-" + appliance; // nobody takes it for that of an earlier test
             tank = pool + "/tank";
             root = folder.resolve(appliance).resolve("pool");

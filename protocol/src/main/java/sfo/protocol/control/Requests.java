@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import sfo.protocol.model.AutoService;
+import sfo.protocol.model.Domain;
 import sfo.protocol.model.Lease;
 import sfo.protocol.model.Mac;
 import sfo.protocol.model.Nic;
@@ -104,6 +105,9 @@ public final class Requests {
 
     /** Who may log in to a target; {@code secret} is a file of one line, which the agent reads and nobody else can. */
     public record Chap(String user, String secret) {}
+
+    /** A group is to join a domain, by a user who may do that; {@code password} is a file as that of {@link Chap}. */
+    public record Join(String group, Domain domain, String user, String password) {}
 
     /**
      * A target to add; the agent gives it its id, and each LUN its number and serial.

@@ -22,6 +22,7 @@ import java.util.TreeSet;
  *     among its volumes does travel
  * @param byKernel what the kernel of whoever holds it serves, in place of a program of the group's own; the same on every
  *     appliance, because clients know files again by what one server calls them
+ * @param domain of which its SMB server is a member
  */
 public record GroupDefinition(
         String name,
@@ -48,11 +49,13 @@ public record GroupDefinition(
         List<String> patterns,
 
         @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
-        List<KernelServer> byKernel) {
+        List<KernelServer> byKernel,
+
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Domain> domain) {
     /** More changes than anybody makes under one claim. */
     private static final long CHANGES = 1_000_000;
 
-    /** Without witnesses, targets, services, patterns and servers of the kernel. */
+    /** Without witnesses, targets, services, patterns, servers of the kernel and a domain. */
     public GroupDefinition(
             String name,
             long version,
@@ -76,7 +79,8 @@ public record GroupDefinition(
                 List.of(),
                 List.of(),
                 List.of(),
-                List.of());
+                List.of(),
+                Optional.empty());
     }
 
     /** The same without a lease. */
@@ -146,35 +150,118 @@ public record GroupDefinition(
 
     /** The same, and newer than that version. */
     public GroupDefinition above(long other) {
-        return with(other + 1, terms(), former, interfaces, volumes, shares, targets, services, patterns, byKernel);
+        return with(
+                other + 1, terms(), former, interfaces, volumes, shares, targets, services, patterns, byKernel, domain);
     }
 
     public GroupDefinition withInterfaces(List<FailoverInterface> changed) {
-        return with(version + 1, terms(), former, changed, volumes, shares, targets, services, patterns, byKernel);
+        return with(
+                version + 1, terms(), former, changed, volumes, shares, targets, services, patterns, byKernel, domain);
     }
 
     public GroupDefinition withVolumes(List<Volume> changed) {
-        return with(version + 1, terms(), former, interfaces, changed, shares, targets, services, patterns, byKernel);
+        return with(
+                version + 1,
+                terms(),
+                former,
+                interfaces,
+                changed,
+                shares,
+                targets,
+                services,
+                patterns,
+                byKernel,
+                domain);
     }
 
     public GroupDefinition withShares(List<Share> changed) {
-        return with(version + 1, terms(), former, interfaces, volumes, changed, targets, services, patterns, byKernel);
+        return with(
+                version + 1,
+                terms(),
+                former,
+                interfaces,
+                volumes,
+                changed,
+                targets,
+                services,
+                patterns,
+                byKernel,
+                domain);
     }
 
     public GroupDefinition withTargets(List<IscsiTarget> changed) {
-        return with(version + 1, terms(), former, interfaces, volumes, shares, changed, services, patterns, byKernel);
+        return with(
+                version + 1,
+                terms(),
+                former,
+                interfaces,
+                volumes,
+                shares,
+                changed,
+                services,
+                patterns,
+                byKernel,
+                domain);
     }
 
     public GroupDefinition withServices(List<AutoService> changed) {
-        return with(version + 1, terms(), former, interfaces, volumes, shares, targets, changed, patterns, byKernel);
+        return with(
+                version + 1,
+                terms(),
+                former,
+                interfaces,
+                volumes,
+                shares,
+                targets,
+                changed,
+                patterns,
+                byKernel,
+                domain);
     }
 
     public GroupDefinition withPatterns(List<String> changed) {
-        return with(version + 1, terms(), former, interfaces, volumes, shares, targets, services, changed, byKernel);
+        return with(
+                version + 1,
+                terms(),
+                former,
+                interfaces,
+                volumes,
+                shares,
+                targets,
+                services,
+                changed,
+                byKernel,
+                domain);
     }
 
     public GroupDefinition withByKernel(List<KernelServer> changed) {
-        return with(version + 1, terms(), former, interfaces, volumes, shares, targets, services, patterns, changed);
+        return with(
+                version + 1,
+                terms(),
+                former,
+                interfaces,
+                volumes,
+                shares,
+                targets,
+                services,
+                patterns,
+                changed,
+                domain);
+    }
+
+    public GroupDefinition withDomain(Optional<Domain> changed) {
+        return with(
+                version + 1,
+                terms(),
+                former,
+                interfaces,
+                volumes,
+                shares,
+                targets,
+                services,
+                patterns,
+                byKernel,
+                changed);
     }
 
     private GroupDefinition with(
@@ -187,7 +274,8 @@ public record GroupDefinition(
             List<IscsiTarget> itsTargets,
             List<AutoService> itsServices,
             List<String> itsPatterns,
-            List<KernelServer> itsByKernel) {
+            List<KernelServer> itsByKernel,
+            Optional<Domain> itsDomain) {
         return new GroupDefinition(
                 name,
                 itsVersion,
@@ -202,7 +290,8 @@ public record GroupDefinition(
                 itsTargets,
                 itsServices,
                 itsPatterns,
-                itsByKernel);
+                itsByKernel,
+                itsDomain);
     }
 
     public Optional<AutoService> service(String serviceName) {
@@ -222,7 +311,8 @@ public record GroupDefinition(
                 targets,
                 services,
                 patterns,
-                byKernel);
+                byKernel,
+                domain);
     }
 
     /** On its way to these terms: both hold until {@link #settled}. Back to the former ones is no way at all. */
@@ -241,7 +331,8 @@ public record GroupDefinition(
                         targets,
                         services,
                         patterns,
-                        byKernel);
+                        byKernel,
+                        domain);
     }
 
     /** The former terms hold no more. */

@@ -8,9 +8,11 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.Nulls;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.Domain;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Share;
@@ -152,12 +154,24 @@ public sealed interface Resource {
      * The group's own SMB server runs in the group host and serves exactly {@code shares}.
      *
      * @param mounts by volume name, where it is mounted
-     * @param state folder on a travelling volume for what must travel (user database, SID)
+     * @param state folder on a travelling volume for what must travel (user database, SID, machine account)
+     * @param domain that it has joined
      */
-    record SmbServer(String group, List<Share> shares, Map<String, String> mounts, String state) implements Resource {
+    record SmbServer(
+            String group,
+            List<Share> shares,
+            Map<String, String> mounts,
+            String state,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Domain> domain)
+            implements Resource {
+        public SmbServer(String group, List<Share> shares, Map<String, String> mounts, String state) {
+            this(group, shares, mounts, state, Optional.empty());
+        }
+
         @Override
         public String title() {
-            return shares.size() + " SMB shares";
+            return shares.size() + " SMB shares"
+                    + domain.map(it -> " in " + it.realm()).orElse("");
         }
     }
 

@@ -13,9 +13,11 @@ import sfo.protocol.events.StoredEvent;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.Domain;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.IscsiTarget;
+import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Lease;
 import sfo.protocol.model.Lun;
 import sfo.protocol.model.Mac;
@@ -246,6 +248,13 @@ public final class Stored {
     /** What later versions say more. */
     public static Map<String, Object> later() {
         return Map.of(
+                "group-message.definition.6",
+                new GroupMessage.Definition(
+                        "a",
+                        "files",
+                        GROUP.withByKernel(List.of(KernelServer.values()))
+                                .withDomain(Optional.of(new Domain("corp.test", "corp", List.of("10.77.0.2")))),
+                        CLAIM),
                 "group-message.definition.5",
                 new GroupMessage.Definition("a", "files", GROUP.withPatterns(List.of("drbd:web-*")), CLAIM),
                 "survey-message.survey.3",

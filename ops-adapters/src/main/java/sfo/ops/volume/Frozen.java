@@ -1,0 +1,45 @@
+package sfo.ops.volume;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.exec.Streaming;
+
+/** A moment in which all that a file system has is on its disk, and nothing is written to it. */
+final class Frozen {
+    private static final String LONGEST_SECONDS = "4";
+
+    private Frozen() {}
+
+    @FunctionalInterface
+    interface Work<T> {
+        T run() throws HostException;
+    }
+
+    /** Should the agent die meanwhile, another process thaws it: clients wait seconds, never for ever. A pool is not frozen. */
+    static <T> T during(Exec exec, Path disk, Call call, Work<T> work) throws HostException {
+        // any other is a bind mount of it
+        Optional<Mounts.Mount> mount = Mounts.of(disk).stream().findFirst();
+        if (mount.isEmpty()) {
+            return work.run();
+        }
+        String point = mount.get().point().toString();
+        List<String> later = new ArrayList<>(List.of("setsid", "find", point, "-maxdepth", "0"));
+        later.addAll(List.of("-exec", "sleep", LONGEST_SECONDS, ";", "-exec", "fsfreeze", "--unfreeze", "{}", ";"));
+        Streaming thaws = exec.stream(later);
+        try {
+            exec.need(call, "fsfreeze", "--freeze", point); // one that is ended may have frozen it all the same
+            return work.run();
+        } finally {
+            if (exec.run(Call.within(Duration.ofSeconds(10)), "fsfreeze", "--unfreeze", point)
+                    .ok()) {
+                thaws.close();
+            }
+        }
+    }
+}

@@ -1,0 +1,123 @@
+package sfo.ops.volume;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.autoservice.Snapshots;
+import sfo.ops.exec.Durable;
+import sfo.ops.exec.Exec;
+
+/**
+ * The mirror's own snapshots, for file systems that take none: files {@code GROUP.VOLUME@NAME} that can be mounted, on the appliance that
+ * took them. A clone where the backing's file system makes those; else a sparse copy, of the instant at which it begins,
+ * while clients go on.
+ */
+record Images(Exec exec, Side side, Backing backing, Path folder) implements Snapshots {
+    private Path file(String name) {
+        return folder.resolve(side.group + "." + side.name + "@" + name);
+    }
+
+    @Override
+    public List<String> names(Call call) throws HostException {
+        return all().stream().filter(name -> !name.endsWith(Kept.UNFINISHED)).toList();
+    }
+
+    private List<String> all() throws HostException {
+        String prefix = file("").toString();
+        try (Stream<Path> all = Files.list(folder)) {
+            return all.map(Path::toString)
+                    .filter(file -> file.startsWith(prefix))
+                    .map(file -> file.substring(prefix.length()))
+                    .sorted()
+                    .toList();
+        } catch (NoSuchFileException none) {
+            return List.of();
+        } catch (IOException | UncheckedIOException e) {
+            throw new HostException("cannot list " + folder + ": " + e.getMessage(), e);
+        }
+    }
+
+    @Override
+    public void take(String name, Call call) throws HostException {
+        endTaking("", call);
+        Path unfinished = file(name + Kept.UNFINISHED);
+        try {
+            Files.createDirectories(folder);
+            Files.createFile(
+                    unfinished, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("r--------")));
+            if (!cloned(unfinished, call)) {
+                copy(unfinished, call);
+            }
+            Durable.sync(unfinished);
+            Files.move(unfinished, file(name));
+            Durable.sync(folder);
+        } catch (IOException e) {
+            throw new HostException("cannot make " + file(name) + ": " + e, e);
+        } finally {
+            endTaking(name, Call.within(Duration.ofSeconds(30)));
+        }
+    }
+
+    private boolean cloned(Path unfinished, Call call) throws HostException {
+        List<String> clone = List.of("cp", "--reflink=always", backing.path().toString(), unfinished.toString());
+        return !backing.isDevice()
+                && Frozen.during(
+                        exec,
+                        side.front.disk(),
+                        call,
+                        () -> exec.run(call, clone, "").ok());
+    }
+
+    private void copy(Path unfinished, Call call) throws HostException, IOException {
+        needRoom(backing.allocated(exec, call));
+        Backing image = new Backing(unfinished, backing.volume());
+        image.make();
+        Frozen.during(exec, side.front.disk(), call, () -> {
+            side.core.holdInstant(backing, image, call);
+            return image;
+        });
+        // the daemon writes there too, the same bytes; one request at a time, since QEMU 7.2 may abort at two that
+        // overlap
+        List<String> argv = new ArrayList<>(List.of("qemu-img", "convert", "-n", "--target-is-zero", "-m", "1"));
+        argv.addAll(List.of("-f", "raw", "-O", "raw", "-t", image.isWrittenDirectly() ? "none" : "writeback"));
+        argv.addAll(List.of("nbd+unix:///" + Core.INSTANT + "?socket=" + side.front.socket(), unfinished.toString()));
+        exec.tell(call, argv.toArray(String[]::new));
+        side.core.dropInstant(backing, call);
+    }
+
+    /** The volume itself may lie there too, and grow. */
+    private void needRoom(long bytes) throws HostException, IOException {
+        long free = Files.getFileStore(folder).getUsableSpace();
+        if (free < bytes + Kept.ROOM_LEFT) {
+            throw new HostException("no room for a snapshot of volume " + side.name + ": " + (free >> 20)
+                    + " MiB are free in " + folder + ", and " + ((bytes + Kept.ROOM_LEFT) >> 20)
+                    + " MiB are needed; make room, or keep fewer");
+        }
+    }
+
+    @Override
+    public void endTaking(String prefix, Call call) throws HostException {
+        for (String name : all()) {
+            if (name.startsWith(prefix) && name.endsWith(Kept.UNFINISHED)) {
+                if (side.coreDaemon.running()) {
+                    side.core.dropInstant(backing, call);
+                }
+                remove(name, call);
+            }
+        }
+    }
+
+    @Override
+    public void remove(String name, Call call) throws HostException {
+        new Backing(file(name), backing.volume()).remove();
+    }
+}
