@@ -761,6 +761,8 @@ class WordsTest {
             Map.entry("target list", "g1"),
             Map.entry("target set", "g1 vm --remove 1"),
             Map.entry("target destroy", "g1 vm"),
+            Map.entry("domain join", "g1 corp.test --dns 10.77.0.2 --password /root/admin"),
+            Map.entry("domain leave", "g1"),
             Map.entry("auto list", "g1"),
             Map.entry("auto show", "g1 nightly"),
             Map.entry("auto create", "g1 offsite --sync --volume tank --at @daily --to /backup"),
@@ -795,13 +797,14 @@ class WordsTest {
             "share destroy",
             "target set",
             "target destroy",
+            "domain leave",
             "auto destroy",
             "cdp disable",
             "cdp resync",
             "cdp destroy");
 
     private static final Set<String> LEAD_TO_OTHERS =
-            Set.of("", "group", "share", "target", "auto", "cdp", "backup", "checkpoint", "plugin");
+            Set.of("", "group", "share", "domain", "target", "auto", "cdp", "backup", "checkpoint", "plugin");
 
     static Stream<String> everyVerbThatEnds() {
         // watch has no end; the others are the launcher's own, for which no agent is needed
