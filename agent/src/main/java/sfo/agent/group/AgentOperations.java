@@ -340,12 +340,20 @@ public final class AgentOperations implements Operations {
                             try {
                                 return change(group, change, part.host().join(join, state, Call.within(JOIN)), by);
                             } catch (HostException e) {
-                                return CompletableFuture.completedFuture(Answer.of(
-                                        ExitCode.ROLLED_BACK,
-                                        "not joined, everything is served as before: " + e.getMessage()));
+                                return CompletableFuture.completedFuture(notJoined(now, e));
                             }
                         })
                         .thenCompose(answer -> answer));
+    }
+
+    /** Nothing takes back what a controller has done. */
+    private static Answer notJoined(GroupDefinition before, HostException why) {
+        return before.domain().isEmpty()
+                ? Answer.of(ExitCode.ROLLED_BACK, "not joined, everything is served as before: " + why.getMessage())
+                : Answer.of(
+                        ExitCode.NEEDS_ATTENTION,
+                        "not joined again: " + why.getMessage()
+                                + "; if a controller has changed the machine account already, its users are refused until this is done");
     }
 
     @Override

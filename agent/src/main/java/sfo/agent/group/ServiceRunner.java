@@ -3,6 +3,7 @@ package sfo.agent.group;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -152,12 +153,18 @@ final class ServiceRunner {
     private String snap(String group, AutoService service, Instant at) throws HostException {
         Call call = Call.within(LONG); // one of the mirror's may be a copy
         String name = AutoRules.snapshot(service, host.snapshots(group, service, call), at);
+        List<String> gone = new ArrayList<>(expire(group, service, at, call)); // first too: it may need their room
         host.snapshot(group, service, name, call);
+        gone.addAll(expire(group, service, at, call));
+        return name + (gone.isEmpty() ? "" : "; removed " + String.join(", ", gone));
+    }
+
+    private List<String> expire(String group, AutoService service, Instant at, Call call) throws HostException {
         List<String> gone = AutoRules.expired(service, host.snapshots(group, service, call), at);
         for (String old : gone) {
             host.removeSnapshot(group, service, old, call);
         }
-        return name + (gone.isEmpty() ? "" : "; removed " + String.join(", ", gone));
+        return gone;
     }
 
     /** What the file system finds by its own checksums, where it has some; then both sides of the mirror. */

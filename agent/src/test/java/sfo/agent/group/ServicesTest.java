@@ -181,7 +181,9 @@ class ServicesTest {
         a.tell(serving(service("s", "tank", "0 13 * * *")));
         awaitLoaded(a, 1);
         volume.fails = true;
+        List.of("1", "2", "3").forEach(day -> volume.did.add("s-2020-01-0" + day + "T000000.000Z"));
         Answer answer = run(a, "s").join();
+        assertThat(volume.did).as("what has expired makes room all the same").hasSize(2);
         assertThat(answer.exit()).isEqualTo(ExitCode.NEEDS_ATTENTION);
         assertThat(answer.text()).contains("auto-service s failed: no space left");
         assertThat(outcome("s")).containsExactly(Outcome.FAILED);

@@ -55,10 +55,10 @@ public final class KernelIscsiAdapter implements Adapter<IscsiServer> {
     private static Facts look(IscsiServer resource) throws HostException {
         LioTargets lio = new LioTargets(resource.group());
         List<ServedTarget> there = lio.all();
-        if (there.isEmpty()) {
+        if (there.isEmpty() && !lio.hasDisks()) {
             return Facts.NOTHING;
         }
-        boolean open = true;
+        boolean open = !there.isEmpty();
         for (ServedTarget target : there) {
             open &= lio.isOpen(target, resource.portals());
         }

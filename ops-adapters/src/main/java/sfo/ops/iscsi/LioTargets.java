@@ -132,9 +132,16 @@ final class LioTargets {
         return alias.startsWith(ALIAS + group + " ");
     }
 
-    /** Whether initiators reach it at each of these. */
+    /** Whether initiators reach it, and all of its disks, at each of these. */
     boolean isOpen(ServedTarget target, Collection<String> portals) throws HostException {
         Path door = TARGETS.resolve(target.iqn()).resolve("tpgt_1");
+        for (Path acl : folders(door.resolve("acls"))) {
+            for (Integer lun : target.disks().keySet()) {
+                if (links(acl.resolve("lun_" + lun)).isEmpty()) {
+                    return false;
+                }
+            }
+        }
         return read(door.resolve("enable")).equals("1")
                 && folders(door.resolve("np")).stream()
                         .map(LioTargets::name)
@@ -255,6 +262,11 @@ final class LioTargets {
         delete(folder);
     }
 
+    /** Whether any holds a file open, also without a target. */
+    boolean hasDisks() throws HostException {
+        return !folders(disks).isEmpty();
+    }
+
     /** Those of all targets but these: none of the volume's files stays open. */
     void removeDisks(Collection<Integer> but) throws HostException {
         for (Path disk : folders(disks)) {
@@ -298,8 +310,11 @@ final class LioTargets {
     /** Without its last line break; empty if there is no such file. */
     private static String read(Path file) throws HostException {
         try {
-            return Files.exists(file) ? Files.readString(file).strip() : "";
+            return Files.readString(file).strip();
         } catch (IOException e) {
+            if (!Files.exists(file)) {
+                return ""; // another group's may go at any time
+            }
             throw new HostException("cannot read " + file + ": " + e, e);
         }
     }
@@ -315,7 +330,7 @@ final class LioTargets {
 
     private static Path folder(Path folder) throws HostException {
         try {
-            return Files.isDirectory(folder) ? folder : Files.createDirectory(folder);
+            return Files.createDirectories(folder);
         } catch (IOException e) {
             throw new HostException("the kernel's iSCSI server refuses " + folder + ": " + e, e);
         }

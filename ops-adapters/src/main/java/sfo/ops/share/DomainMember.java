@@ -70,6 +70,7 @@ public final class DomainMember {
 
     /** Its words, for a server whose smb.conf is in its folder. */
     static List<String> script(GroupServers servers, Server server, String verb) throws HostException {
+        servers.script("own-etc.sh", server);
         return List.of(
                 "/bin/sh",
                 servers.script("domain-member.sh", server).toString(),
@@ -89,10 +90,9 @@ public final class DomainMember {
         try {
             SmbConf.makeState(state);
             SmbConf.write(server, SmbConf.render(member, server.folder()));
-            List<String> argv = new ArrayList<>(List.of("unshare", "--mount"));
-            argv.addAll(script(servers, server, "join"));
+            List<String> argv = new ArrayList<>(script(servers, server, "join"));
             argv.add(join.user());
-            Exec.Output output = exec.run(call, GroupServers.inside(join.group(), argv), password.get(0) + "\n");
+            Exec.Output output = exec.run(call, servers.inView(server, argv, List.of(state)), password.get(0) + "\n");
             String said = (output.out() + output.err()).strip().replaceAll("\\s+", " ");
             if (!output.ok() || !said.contains("Joined '")) {
                 throw new HostException("net ads join, as " + join.user() + " and by the name servers "

@@ -95,6 +95,17 @@ public final class GroupServers {
      *     server holds no volume of another group
      */
     public void start(Server server, List<String> command, List<Path> keep, Call call) throws HostException {
+        List<String> argv = inView(server, command, keep);
+        Path log = server.file("output.log");
+        if (Files.isDirectory(SYSTEMD)) {
+            exec.need(call, asUnit(server, argv, log), "");
+        } else {
+            exec.daemon(argv, Map.of(), log);
+        }
+    }
+
+    /** {@code command} as it runs in the group host and in a view of its own; see {@link #start}. */
+    List<String> inView(Server server, List<String> command, List<Path> keep) throws HostException {
         if (!Files.exists(namespace(server.group()))) {
             throw new HostException("the group host of " + server.group() + " is missing: expected "
                     + namespace(server.group()) + "; type: sfo resume " + server.group());
@@ -115,12 +126,7 @@ public final class GroupServers {
         keeps.forEach(path -> argv.add(path.toString()));
         argv.add("--");
         argv.addAll(command);
-        Path log = server.file("output.log");
-        if (Files.isDirectory(SYSTEMD)) {
-            exec.need(call, asUnit(server, argv, log), "");
-        } else {
-            exec.daemon(argv, Map.of(), log);
-        }
+        return argv;
     }
 
     /** The mounts of its view as mount reads them, in their order: its own {@code /run} with what it keeps of the host's. */

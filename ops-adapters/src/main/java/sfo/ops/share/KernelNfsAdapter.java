@@ -33,8 +33,10 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
     /** Without one of these it answers no new client. */
     private static final List<String> PROGRAMS = List.of("rpcbind", "nfsdcld", MOUNTD);
 
-    /** What the running server has loaded; missing while a change is under way. */
+    /** What the running server has loaded last. */
     private static final String LOADED = "shares.loaded";
+    /** Missing while it starts, or a change is under way. */
+    private static final String READY = "ready";
 
     /** The kernel takes no shorter lease; see {@link NfsConf#GRACE}. */
     private static final String SETTINGS = """
@@ -103,7 +105,11 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         }
         String loaded = RunFiles.read(server.file(LOADED));
         Long mountd = programs.get(MOUNTD);
-        if (mountd == null || !serves || loaded.isEmpty() || !programs.keySet().containsAll(PROGRAMS)) {
+        if (mountd == null
+                || !serves
+                || loaded.isEmpty()
+                || !Files.exists(server.file(READY))
+                || !programs.keySet().containsAll(PROGRAMS)) {
             return Facts.of("running", "broken", "shares", loaded);
         }
         return Facts.of("running", "yes", "shares", loaded, "exports", exports(mountd));
@@ -160,7 +166,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
             start(resource, server, wanted, seen, call);
         } else if (!now.get("shares").equals(wanted.text())
                 || !now.get("exports").equals(wanted.names())) {
-            RunFiles.delete(server.file(LOADED));
+            RunFiles.delete(server.file(READY));
             tables(server, KernelExports.parse(now.get("shares")), wanted);
             call.progress().accept("NFS exports of " + server.group() + " change in place");
             String pid = "/proc/" + servers.programs(server).get(MOUNTD) + "/ns/";
@@ -175,6 +181,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
                     server.folder().toString());
         }
         RunFiles.write(server.file(LOADED), wanted.text());
+        RunFiles.write(server.file(READY), "");
     }
 
     private static void tables(Server server, KernelExports from, KernelExports to) throws HostException {
@@ -192,13 +199,14 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         Path state = Path.of(resource.state(), "nfsdcld");
         RunFiles.folder(state, "rwx------");
         tables(server, new KernelExports(List.of()), wanted);
+        servers.script("own-etc.sh", server);
         RunFiles.write(server.file("nfs.conf"), SETTINGS);
         List<String> command = List.of("unshare", "--uts", "/bin/sh", script(server), "start");
         List<String> argv = new ArrayList<>(command);
         argv.addAll(List.of(server.folder().toString(), server.group(), state.toString()));
         servers.start(server, argv, seen, call);
         servers.awaitListening(server, PORT, call);
-        while (!Files.exists(server.file("ready"))) {
+        while (!Files.exists(server.file(READY))) {
             call.check("waiting for the kernel's NFS server of " + server.group() + ": "
                     + RunFiles.tail(server.file("output.log")));
             RunFiles.pause();
@@ -207,14 +215,17 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
 
     private void stop(NfsServer resource, Call call) throws HostException {
         Server server = server(resource);
-        if (serves(resource, call)) {
+        boolean begun = Files.exists(server.folder()) || serves(resource, call);
+        servers.stop(server, GRACE, call); // first: one that is starting would start the kernel's yet
+        if (begun && Files.exists(GroupServers.namespace(resource.group()))) {
+            // by the script its folder is there again, until it holds on to nothing any more
             List<String> argv = List.of("unshare", "--mount", "/bin/sh", script(server), "stop");
             exec.need(call, GroupServers.inside(resource.group(), argv), "");
             if (serves(resource, call)) {
                 throw new HostException(
                         "nsenter ended well, and the kernel's NFS server of " + resource.group() + " has not ended");
             }
+            RunFiles.delete(server.folder());
         }
-        servers.stop(server, GRACE, call);
     }
 }

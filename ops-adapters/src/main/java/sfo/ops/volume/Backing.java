@@ -20,7 +20,6 @@ import java.util.zip.CRC32C;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
-import sfo.ops.exec.Exec;
 import sfo.ops.exec.Native;
 import sfo.protocol.model.Volume;
 
@@ -84,15 +83,6 @@ record Backing(Path path, Volume volume) {
         } catch (IOException e) {
             throw new HostException("cannot remove " + path + ": " + e.getMessage(), e);
         }
-    }
-
-    /** Bytes that a copy of it may take. */
-    long allocated(Exec exec, Call call) throws HostException {
-        return isDevice()
-                ? volume.bytes()
-                : 512
-                        * Long.parseLong(exec.need(call, "stat", "-L", "-c", "%b", path.toString())
-                                .strip());
     }
 
     /** What a core daemon needs to know of it. */

@@ -1,6 +1,5 @@
 package sfo.ops.volume;
 
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -10,11 +9,17 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Streaming;
 
-/** A moment in which all that a file system has is on its disk, and nothing is written to it. */
+/** A moment in which all that a volume's file system has is on its disk, and nothing is written to it; one at a time. */
 final class Frozen {
     private static final String LONGEST_SECONDS = "4";
 
-    private Frozen() {}
+    private final Exec exec;
+    private final Front front;
+
+    Frozen(Exec exec, Front front) {
+        this.exec = exec;
+        this.front = front;
+    }
 
     @FunctionalInterface
     interface Work<T> {
@@ -22,9 +27,9 @@ final class Frozen {
     }
 
     /** Should the agent die meanwhile, another process thaws it: clients wait seconds, never for ever. A pool is not frozen. */
-    static <T> T during(Exec exec, Path disk, Call call, Work<T> work) throws HostException {
+    synchronized <T> T during(Call call, Work<T> work) throws HostException {
         // any other is a bind mount of it
-        Optional<Mounts.Mount> mount = Mounts.of(disk).stream().findFirst();
+        Optional<Mounts.Mount> mount = Mounts.of(front.disk()).stream().findFirst();
         if (mount.isEmpty()) {
             return work.run();
         }

@@ -52,6 +52,7 @@ record Images(Exec exec, Side side, Backing backing, Path folder) implements Sna
         Path unfinished = file(name + Kept.UNFINISHED);
         try {
             Files.createDirectories(folder);
+            needRoom();
             Files.createFile(
                     unfinished, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("r--------")));
             if (!cloned(unfinished, call)) {
@@ -70,18 +71,13 @@ record Images(Exec exec, Side side, Backing backing, Path folder) implements Sna
     private boolean cloned(Path unfinished, Call call) throws HostException {
         List<String> clone = List.of("cp", "--reflink=always", backing.path().toString(), unfinished.toString());
         return !backing.isDevice()
-                && Frozen.during(
-                        exec,
-                        side.front.disk(),
-                        call,
-                        () -> exec.run(call, clone, "").ok());
+                && side.frozen.during(call, () -> exec.run(call, clone, "").ok());
     }
 
     private void copy(Path unfinished, Call call) throws HostException, IOException {
-        needRoom(backing.allocated(exec, call));
         Backing image = new Backing(unfinished, backing.volume());
         image.make();
-        Frozen.during(exec, side.front.disk(), call, () -> {
+        side.frozen.during(call, () -> {
             side.core.holdInstant(backing, image, call);
             return image;
         });
@@ -94,8 +90,9 @@ record Images(Exec exec, Side side, Backing backing, Path folder) implements Sna
         side.core.dropInstant(backing, call);
     }
 
-    /** The volume itself may lie there too, and grow. */
-    private void needRoom(long bytes) throws HostException, IOException {
+    /** As much as the volume is large, for a clone too: the volume's own file may lie there, and has to take every write. */
+    private void needRoom() throws HostException, IOException {
+        long bytes = backing.volume().bytes();
         long free = Files.getFileStore(folder).getUsableSpace();
         if (free < bytes + Kept.ROOM_LEFT) {
             throw new HostException("no room for a snapshot of volume " + side.name + ": " + (free >> 20)

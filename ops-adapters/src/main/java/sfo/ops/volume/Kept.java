@@ -153,7 +153,7 @@ final class Kept {
     }
 
     private void needRoom(Exec exec, Call call) throws HostException, IOException {
-        long needed = backing.allocated(exec, call);
+        long needed = backing.isDevice() ? backing.volume().bytes() : allocated(exec, call);
         Files.deleteIfExists(unfinished());
         long free = Files.getFileStore(folder).getUsableSpace();
         if (free < needed + ROOM_LEFT) {
@@ -161,6 +161,11 @@ final class Kept {
                     + (free >> 20) + " MiB are free there, and " + ((needed + ROOM_LEFT) >> 20)
                     + " MiB are needed; make room in " + folder);
         }
+    }
+
+    private long allocated(Exec exec, Call call) throws HostException {
+        String blocks = exec.need(call, "stat", "-L", "-c", "%b", backing.path().toString());
+        return 512 * Long.parseLong(blocks.strip());
     }
 
     private void run() {

@@ -104,7 +104,7 @@ final class Resync {
         if (stopped) {
             return false; // and nobody would end what begins now
         }
-        return Frozen.during(exec, side.front.disk(), call, () -> {
+        return side.frozen.during(call, () -> {
             for (int round = 0; round < LAST_ROUNDS && !stopped; round++) {
                 side.jobs.endJobs(call);
                 side.jobs.copyDirty(bitmap, false, call);

@@ -42,6 +42,7 @@ final class Side {
     final String name;
     final StorageDaemon coreDaemon;
     final Front front;
+    final Frozen frozen;
     final Core core;
     final Jobs jobs;
     /** The bitmap of a primary whose mirror ended in order: empty for as long as both sides stay equal. */
@@ -83,6 +84,7 @@ final class Side {
                 sides.look(this);
             }
         });
+        this.frozen = new Frozen(exec, front);
         this.core = new Core(coreDaemon, new DaemonKeys(network.keys(), folder));
         this.jobs = new Jobs(coreDaemon, network.resyncLimit());
     }

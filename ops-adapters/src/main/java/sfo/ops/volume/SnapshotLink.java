@@ -38,6 +38,9 @@ final class SnapshotLink implements AutoCloseable {
     /** Before the name of a snapshot of which only that is sent which follows on the replica's resume token. */
     static final String REST_OF = ">";
 
+    /** Before a replica's resume token, which stands before the names of its snapshots: who knows none takes it for an old one. */
+    static final String TOKEN = "~";
+
     private final Socket wire;
     private final DataInputStream in;
     private final DataOutputStream out;

@@ -88,9 +88,8 @@ final class SnapshotReceiver implements AutoCloseable {
             }
             heardAt = System.nanoTime();
             List<String> here = volume.snapshots(call());
-            from.say(String.join(" ", here));
             String token = volume.resumeToken(call());
-            from.say(token);
+            from.say(((token.isEmpty() ? "" : SnapshotLink.TOKEN + token + " ") + String.join(" ", here)).strip());
             String name = from.hear();
             if (name.startsWith(SnapshotLink.REST_OF)) {
                 name = name.substring(SnapshotLink.REST_OF.length());

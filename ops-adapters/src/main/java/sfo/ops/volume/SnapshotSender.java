@@ -62,7 +62,6 @@ final class SnapshotSender {
         connected(to -> {
             Optional<String> here = volume.last(call);
             Optional<String> there = names(to.hear()).stream().reduce((earlier, later) -> later);
-            to.hear(); // its resume token
             if (here.isEmpty() || !here.equals(there)) {
                 throw new HostException(
                         "volume " + target.volume() + " has " + here.orElse("no snapshot") + " here, and "
@@ -158,7 +157,9 @@ final class SnapshotSender {
     private boolean sendNext(SnapshotLink to) throws IOException, HostException {
         List<String> there = names(to.hear());
         volume.finishThoseOf(there, call());
-        Optional<Replicated.Rest> rest = volume.rest(to.hear(), call());
+        Optional<Replicated.Rest> rest = !there.isEmpty() && there.get(0).startsWith(SnapshotLink.TOKEN)
+                ? volume.rest(there.get(0).substring(SnapshotLink.TOKEN.length()), call())
+                : Optional.empty();
         if (rest.isPresent()) {
             deliver(to, SnapshotLink.REST_OF, rest.get());
             return false;

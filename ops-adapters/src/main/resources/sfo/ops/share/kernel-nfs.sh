@@ -7,7 +7,7 @@ set -e
 exported() {
     if [ -s "$1/gone" ]; then xargs -d '\n' umount -n -l <"$1/gone"; fi
     mount -n -a -T "$1/binds"
-    cat "$1/exports" >/run/exports
+    cat "$1/exports" >/etc/exports
     exportfs -r
 }
 
@@ -25,17 +25,12 @@ start)
     trap end EXIT
     # clients that reclaim ask for the server that they left
     printf '%s' "$3" >/proc/sys/kernel/hostname
-    mkdir -p /run/rpc_pipefs /run/nfs /run/none /run/exported
-    cp "$2/nfs.conf" /run/nfs.conf
-    : >/run/exports
+    mkdir -p /run/rpc_pipefs /run/nfs /run/exported
+    /bin/sh "$2/own-etc.sh" nfs.conf nfs.conf.d exports exports.d
+    cp "$2/nfs.conf" /etc/nfs.conf
     mount -n -t nfsd none /proc/fs/nfsd
     mount -n -t rpc_pipefs none /run/rpc_pipefs
     mount -n --bind /run/nfs /var/lib/nfs
-    mount -n --bind /run/nfs.conf /etc/nfs.conf
-    mount -n --bind /run/exports /etc/exports
-    for more in /etc/nfs.conf.d /etc/exports.d; do
-        if [ -d $more ]; then mount -n --bind /run/none $more; fi
-    done
     rpcbind
     nfsdcld -p /run/rpc_pipefs -s "$4"
     rpc.mountd

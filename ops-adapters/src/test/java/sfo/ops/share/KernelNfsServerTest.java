@@ -82,7 +82,7 @@ class KernelNfsServerTest extends CommandsContract<NfsServer> {
     @Override
     protected void halfApply() throws Exception {
         apply();
-        Files.delete(dir.resolve("a/servers/" + lab.group + "/nfs/shares.loaded"));
+        Files.delete(dir.resolve("a/servers/" + lab.group + "/nfs/ready"));
     }
 
     @Override
@@ -120,6 +120,7 @@ class KernelNfsServerTest extends CommandsContract<NfsServer> {
                 .isFalse();
 
         List<String> processes = lab.processes();
+        exec.need(call(), "sed", "-i", "$a # the host's own is replaced", "/etc/exports");
         NfsServer after = server(nfs("one", 1, "one"), nfs("look", 3, "two"), nfs("more", 4, "two"));
         adapter().apply(after, call());
         assertThat(lab.processes()).isEqualTo(processes);

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -32,13 +33,13 @@ import sfo.protocol.model.Volume;
 /** The mirror's own snapshots of an ext4, on real daemons, while a client writes. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ResourceLock("mounts")
+@SuppressWarnings("NullAway.Init")
 class ImagesTest {
     private final Exec exec = new Exec();
     private MirrorRig rig;
     private Volume volume;
 
     @TempDir
-    @SuppressWarnings("NullAway.Init")
     Path folder;
 
     @BeforeAll
@@ -80,6 +81,33 @@ class ImagesTest {
             rig.end();
         }
         exec.run(call(), "umount", "--lazy", own().toString());
+    }
+
+    /** They share the daemon, and both freeze the file system. */
+    @Test
+    void oneAfterTheOtherIsTakenWhileTheLinkBreaksAndTheReplicaCatchesUp() throws Exception {
+        serveOn("ext4");
+        Appender client = new Appender(rig.a.point().resolve("data/records"));
+        rig.atEnd(client::finish);
+        FutureTask<Boolean> outage = new FutureTask<>(() -> {
+            rig.cut();
+            rig.a.await(volume, Sync.SOLO);
+            MirrorRig.write(rig.a.point().resolve("data/alone"), 8);
+            rig.heal();
+            rig.mirror(rig.a, rig.b, volume, claim(1, "a"));
+            return true;
+        });
+        new Thread(outage).start();
+        while (!outage.isDone()) {
+            snapshots().take("one", call());
+            exec.need(call(), "e2fsck", "-fn", image("one").toString());
+            snapshots().remove("one", call());
+        }
+        outage.get();
+        client.finish();
+        assertThat(client.end()).isEmpty();
+        rig.a.unmount(volume, claim(1, "a"));
+        assertThat(Files.mismatch(own().resolve("tank"), rig.image("b"))).isEqualTo(-1);
     }
 
     /** Which is larger than the volume; its snapshots are among the agent's data. */
