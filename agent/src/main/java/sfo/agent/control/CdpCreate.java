@@ -270,7 +270,7 @@ final class CdpCreate extends Verb {
                 || shared != null
                 || iscsi != null
                 || zfs != null) {
-            throw new Session.Usage("beside a pattern: expected no option but --fs ext4|xfs|btrfs and --dry-run");
+            throw new Session.Usage("beside a pattern: expected no option but --fs and --dry-run");
         }
         DiscoveryRules.Taken taken = DiscoveryRules.taken(group, pattern, found(group));
         if (!taken.against().isEmpty()) {
@@ -331,13 +331,16 @@ final class CdpCreate extends Verb {
                     option,
                     what,
                     "no --backing, --mode or --on-link-loss, which are those of our own mirror, no other such option,"
-                            + " and not --fs zfs");
+                            + " and not --fs zfs on btrfs");
         }
         group.members().forEach(member -> backing.put(member, kind + what));
     }
 
     private boolean isOfOurMirror() {
-        return !backing.isEmpty() || fs.equalsIgnoreCase("zfs") || !mode.equals("sync") || !onLinkLoss.equals("solo");
+        return !backing.isEmpty()
+                || (btrfs != null && fs.equalsIgnoreCase("zfs"))
+                || !mode.equals("sync")
+                || !onLinkLoss.equals("solo");
     }
 
     private String askedName() {

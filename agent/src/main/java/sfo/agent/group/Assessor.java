@@ -217,7 +217,9 @@ final class Assessor {
             if (volume.hasPool()) {
                 pools.put(
                         volume.pool(group.name()),
-                        volume.shared().orElse(volume.backing().getOrDefault(around.self(), "")));
+                        volume.shared()
+                                .or(() -> volume.drbd().map("/dev/drbd/by-res/"::concat))
+                                .orElse(volume.backing().getOrDefault(around.self(), "")));
             }
         }
         for (FailoverInterface slot : group.interfaces()) {

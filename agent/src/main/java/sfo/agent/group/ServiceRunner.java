@@ -30,7 +30,6 @@ import sfo.protocol.model.Volume;
 final class ServiceRunner {
     private static final Logger log = LoggerFactory.getLogger(Services.class);
     private static final Duration LOOK = Duration.ofSeconds(20);
-    private static final Duration SHORT = Duration.ofMinutes(5);
     private static final Duration LONG = Duration.ofHours(24);
     /** Files that move at once: their names are kept in memory. */
     private static final int BATCH = 2000;

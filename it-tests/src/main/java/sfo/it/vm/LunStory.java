@@ -61,6 +61,26 @@ final class LunStory {
             lab.typed(appliance, INITIATE);
         }
         Hands.expect(hands.ask("b", 1, "create", "guard"), "unguarded: no");
+        return lab.hasZfs() ? ofAPool() : ofAFileSystem();
+    }
+
+    /** Here {@code a} loses its power: ZFS waits for ever for a disk that was taken from it. */
+    private Report ofAPool() throws IOException {
+        Hands.expect(hands.ask("a", 1, "create", "promote", "format", "import"), "import: PRIMARY");
+        List<String> acknowledged = new ArrayList<>(lab.typedUntilCut("a", Hands.writing("a", 1_000_000), 50));
+        Hands.expect(hands.ask("b", 2, "promote", "import"), "import: PRIMARY");
+        acknowledged.addAll(hands.written("b"));
+        hands.done("b took it from a, which has no power");
+        lab.boot(List.of("a"));
+        lab.typed("a", INITIATE);
+        Hands.expect(hands.ask("b", 2, "export", "release"), "release: IDLE CLEAN");
+        Hands.expect(hands.ask("a", 3, "promote", "import"), "import: PRIMARY");
+        hands.done("a serves again");
+        return new Report(
+                Scenario.lun, acknowledged.size(), hands.missing("a", acknowledged), List.of(), hands.millis());
+    }
+
+    private Report ofAFileSystem() throws IOException {
         Hands.expect(hands.ask("a", 1, "create", "promote", "format", "serve"), "serve: PRIMARY REPLICATING");
         hands.done("a serves");
 

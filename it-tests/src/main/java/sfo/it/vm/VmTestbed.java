@@ -77,7 +77,7 @@ public final class VmTestbed implements Callable<Integer> {
             names = "--zfs",
             paramLabel = "FOLDER",
             description =
-                    "drbd: the volume is a pool of the kernel's own ZFS, as it-tests/bin/kernel-zfs FOLDER built it;"
+                    "drbd, lun: the volume is a pool of the kernel's own ZFS, as it-tests/bin/kernel-zfs FOLDER built it;"
                             + " contract: the tests of replicas by snapshots, on that")
     private @Nullable Path zfs;
 
@@ -89,6 +89,11 @@ public final class VmTestbed implements Callable<Integer> {
 
     @Override
     public Integer call() {
+        if (zfs != null
+                && !List.of(Scenario.drbd, Scenario.lun, Scenario.contract).contains(scenario)) {
+            System.err.println("vm-testbed: --zfs with " + scenario + ": expected drbd, lun or contract");
+            return 2;
+        }
         List<String> machines = switch (scenario) {
             case lun -> LunStory.MACHINES;
             case drbd, kernel -> List.of("a", "b", HeldLock.MACHINE);

@@ -16,6 +16,7 @@ import sfo.ops.exec.Exec;
 import sfo.ops.volume.DrbdMirror;
 import sfo.ops.volume.FileSystemMount;
 import sfo.ops.volume.Mirror;
+import sfo.ops.volume.PoolImport;
 import sfo.ops.volume.QemuMirror;
 import sfo.ops.volume.SharedDisk;
 import sfo.ops.volume.StorageNetwork;
@@ -24,6 +25,7 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Facts;
+import sfo.protocol.plan.Resource.ImportedPool;
 import sfo.protocol.plan.Resource.MirroredVolume;
 import sfo.protocol.plan.Resource.MountedVolume;
 import sfo.protocol.plan.Resource.PrimaryVolume;
@@ -39,6 +41,9 @@ final class VolumeHand {
     static final String FUSE = "fuse";
     /** Of a volume of our own mirror: more than a machine has memory, with room. */
     private static final long OWN = 2L << 30;
+
+    /** On a machine that was given ZFS. */
+    private static final boolean POOL = Files.exists(Path.of("/dev/zfs"));
 
     private static final Path RUN = Path.of("/run/sfo");
 
@@ -64,8 +69,8 @@ final class VolumeHand {
         peer = own ? address(appliance.equals("a") ? "b" : "a") : "peer";
         volume = new Volume(
                 "tank",
-                own ? OWN : 60 << 20,
-                Volume.FileSystem.EXT4,
+                own ? OWN : (POOL ? 200 : 60) << 20,
+                POOL ? Volume.FileSystem.ZFS : Volume.FileSystem.EXT4,
                 Volume.Mode.SYNCHRONOUS,
                 Volume.LinkLoss.SOLO,
                 7900,
@@ -126,6 +131,15 @@ final class VolumeHand {
                 mirror.primary().apply(primary, call);
                 mounts.apply(mounted, call);
                 mirror.serves(GROUP, volume, call);
+            }
+            case "import", "export" -> {
+                PoolImport pools = new PoolImport(new Exec(), (group, on) -> SharedDisk.device(on));
+                ImportedPool pool = new ImportedPool(GROUP, volume, MOUNT, claim);
+                if (act.equals("import")) {
+                    pools.apply(pool, call);
+                } else {
+                    pools.revert(pool, Facts.of("mounted", "no", "folder", "/srv"), call);
+                }
             }
             case "promote" -> mirror.primary().apply(primary, call);
             case "release" -> {

@@ -248,7 +248,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     @Override
     public void format(String group, Volume volume, Call call) throws HostException {
         Path point = data.resolve(group).resolve(volume.name() + ".format");
-        FileSystems.makeIfNone(exec, device(volume, call), volume.fileSystem(), point, call);
+        FileSystems.makeIfNone(exec, device(volume, call), group, volume, point, call);
     }
 
     /** The device that is the volume while it is primary, by its number: links by name are udev's. */

@@ -19,8 +19,14 @@ final class FileSystems {
 
     private FileSystems() {}
 
-    /** As {@link #make}; one that is there already, and of that type, is kept with all that is in it. */
-    static void makeIfNone(Exec exec, Path disk, Volume.FileSystem type, Path point, Call call) throws HostException {
+    /** As {@link #make}; one that is there already, and of that type, is kept with all that is in it. A pool is only made anew. */
+    static void makeIfNone(Exec exec, Path disk, String group, Volume volume, Path point, Call call)
+            throws HostException {
+        if (volume.hasPool()) {
+            new Zfs(exec, List.of()).format(disk, volume.pool(group), point.resolve(volume.name()), call);
+            return;
+        }
+        Volume.FileSystem type = volume.fileSystem();
         Exec.Output found = exec.run(call, "blkid", "--probe", "-o", "value", "-s", "TYPE", disk.toString());
         if (!found.out().strip().equalsIgnoreCase(type.name())) {
             make(exec, disk, type, point, call);

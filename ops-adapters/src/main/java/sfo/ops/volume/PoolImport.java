@@ -23,7 +23,7 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.ImportedPool;
 
 /**
- * Imports the pool of a primary volume, whose only device is the mirror's front, and keeps the claim on it: a pool that has
+ * Imports the pool of a primary volume, which is its only device, and keeps the claim on it: a pool that has
  * met a higher claim is never served. The claim is a property, which is durable once it is set: zfs-fuse forgets renamed files.
  */
 public final class PoolImport implements Adapter<ImportedPool> {
@@ -239,6 +239,7 @@ public final class PoolImport implements Adapter<ImportedPool> {
         if (ours.isPresent()) {
             zfs.export(ours.get().name(), point, call);
         }
+        zfs.forgetDevice(name(resource));
         MadeFolders.remove(point, before.get("folder"));
     }
 

@@ -376,7 +376,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
     @Override
     public void format(String group, Volume volume, Call call) throws HostException {
         Path point = data.resolve(group).resolve(volume.name() + ".format");
-        FileSystems.makeIfNone(exec, device(volume), volume.fileSystem(), point, call);
+        FileSystems.makeIfNone(exec, device(volume), group, volume, point, call);
     }
 
     @Override

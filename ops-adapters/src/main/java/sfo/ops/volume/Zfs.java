@@ -178,13 +178,42 @@ final class Zfs {
      * it last is it forced, since whoever asks holds the claim, and the device is written by nobody else.
      */
     void importPool(Path disk, String guid, String name, Path altRoot, Call call) throws HostException {
-        Exec.Output output = importPool(false, disk, guid, name, altRoot, call);
+        Path only = alone(disk, name, call);
+        Exec.Output output = importPool(false, only, guid, name, altRoot, call);
         if (!output.ok() && isForeign(output.err())) {
             call.progress().accept("pool " + name + " was not exported by the host that had it last: imported with -f");
-            output = importPool(true, disk, guid, name, altRoot, call);
+            output = importPool(true, only, guid, name, altRoot, call);
         }
         if (!output.ok()) {
             throw new HostException(refusal(name, output.err()));
+        }
+    }
+
+    /**
+     * The disk in a folder without others. In /dev ZFS would find the pool on what lies below DRBD too, and would partition a
+     * disk that it knows by its name.
+     */
+    private Path alone(Path disk, String pool, Call call) throws HostException {
+        if (Files.isRegularFile(disk)) {
+            return disk;
+        }
+        Path node = deviceFolder(pool).resolve("disk");
+        exec.tell(call, "mkdir", "-p", deviceFolder(pool).toString());
+        exec.tell(call, "cp", "--archive", "--dereference", "--remove-destination", disk.toString(), node.toString());
+        return node;
+    }
+
+    private static Path deviceFolder(String pool) {
+        return Path.of("/dev/sfo-" + pool);
+    }
+
+    /** Of a pool that is not imported. */
+    void forgetDevice(String pool) throws HostException {
+        try {
+            Files.deleteIfExists(deviceFolder(pool).resolve("disk"));
+            Files.deleteIfExists(deviceFolder(pool));
+        } catch (IOException e) {
+            throw new HostException("cannot remove " + deviceFolder(pool) + ": " + e, e);
         }
     }
 
@@ -411,7 +440,13 @@ final class Zfs {
         Path last = Objects.requireNonNull(point.getFileName());
         Path root = Objects.requireNonNull(point.getParent());
         List<String> words = new ArrayList<>(List.of("zpool", "create", "-o", "cachefile=none", "-o", "ashift=12"));
-        words.addAll(List.of("-R", root.toString(), "-m", "/" + last, name, disk.toString()));
+        words.addAll(List.of(
+                "-R",
+                root.toString(),
+                "-m",
+                "/" + last,
+                name,
+                alone(disk, name, call).toString()));
         need(call, words.toArray(String[]::new));
         try {
             set("atime", "off", name, call);
@@ -420,6 +455,7 @@ final class Zfs {
             throw new HostException("cannot make the folders of pool " + name + ": " + e.getMessage(), e);
         } finally {
             export(name, point, call);
+            forgetDevice(name);
         }
         try {
             Files.deleteIfExists(point);
