@@ -116,7 +116,9 @@ class SettingsFileTest {
     void smbConfIsReadAsSambaUnderstandsIt() throws Exception {
         assumeTrue(Exec.find("testparm").isPresent(), "testparm: apt-get install samba-common-bin");
         List<Import.Item> items = old("smb.conf");
-        assertThat(found(items)).extracting(Import.Found::name).containsExactlyInAnyOrder("docs", "open", "old docs");
+        assertThat(found(items))
+                .extracting(Import.Found::name)
+                .containsExactlyInAnyOrder("docs", "open", "domain", "old docs");
         Import.Found docs = share(items, "/srv/docs");
         assertThat(docs.readOnly()).isFalse();
         assertThat(docs.guest()).isFalse();
@@ -133,6 +135,7 @@ class SettingsFileTest {
                         "valid users",
                         "@staff bob"));
         assertThat(docs.lost()).containsExactly("recycle:keeptree = yes", "vfs objects = recycle");
+        assertThat(share(items, "/srv/domain").options()).containsEntry("valid users", "OFFICE\\bob");
         Import.Found open = share(items, "/srv/open");
         assertThat(open.guest()).isTrue();
         assertThat(open.readOnly()).isTrue();
@@ -142,7 +145,7 @@ class SettingsFileTest {
         assertThat(why.get("[homes]")).contains("homes");
         assertThat(why.get("[printers]")).contains("printers");
         assertThat(why.get("[mine]")).contains("/srv/users/%U");
-        assertThat(why.get("[domain]")).contains("valid users", "OFFICE\\bob");
+        assertThat(why.get("[macro]")).contains("valid users", "%S");
         assertThat(why.get("[but-one]")).contains("EXCEPT");
         assertThat(why.get("[off]")).contains("switched on");
         assertThat(why.get("[global]")).contains("workgroup").doesNotContain("create mask");
