@@ -275,12 +275,10 @@ public final class GroupServers {
     private static boolean isInView(Server server, Path task, Map<Path, Boolean> views) {
         try {
             Path view = Files.readSymbolicLink(task.resolve("ns/mnt"));
-            Boolean known = views.get(view);
-            if (known == null) {
-                known = mounts(task).contains(" - tmpfs " + server.mark() + " ");
-                views.put(view, known);
-            }
-            return known;
+            // who may be ended says so itself: the number of a view that has just gone is given to the next one
+            boolean marked = views.getOrDefault(view, true) && mounts(task).contains(" - tmpfs " + server.mark() + " ");
+            views.putIfAbsent(view, marked);
+            return marked;
         } catch (IOException ended) {
             return false;
         }

@@ -4,10 +4,13 @@ import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionTimeoutException;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
@@ -36,29 +39,27 @@ final class ForgetfulDisk {
         }
         Files.createFile(file);
         Path listens = folder.resolve("nbdkit.pid");
-        exec.daemon(
-                List.of(
-                        "nbdkit",
-                        "-f",
-                        "-P",
-                        listens.toString(),
-                        "-U",
-                        socket.toString(),
-                        "--filter=cache",
-                        "file",
-                        platter.toString(),
-                        "cache=writeback"),
-                Map.of(),
-                folder.resolve("nbdkit.log"));
+        List<String> server =
+                new ArrayList<>(List.of("nbdkit", "-f", "-P", listens.toString(), "-U", socket.toString()));
+        server.addAll(List.of("--filter=cache", "file", platter.toString(), "cache=writeback"));
         // the socket is there a moment before it listens, and nbdfuse tries but once
-        Awaitility.await().until(() -> Files.exists(listens));
-        exec.daemon(
-                List.of("nbdfuse", file.toString(), "nbd+unix:///?socket=" + socket),
-                Map.of(),
-                folder.resolve("nbdfuse.log"));
-        Awaitility.await().until(() -> Files.size(file) == bytes);
+        start(server, () -> Files.exists(listens));
+        start(List.of("nbdfuse", file.toString(), "nbd+unix:///?socket=" + socket), () -> Files.size(file) == bytes);
         device = exec.need(call(), "losetup", "--find", "--show", file.toString())
                 .strip();
+    }
+
+    /** A second time if need be: beside other tests one was seen to vanish as it began, without a word. */
+    private void start(List<String> argv, Callable<Boolean> serves) throws Exception {
+        Path log = platter.resolveSibling(argv.get(0) + ".log");
+        exec.daemon(argv, Map.of(), log);
+        try {
+            Awaitility.await().until(serves);
+        } catch (ConditionTimeoutException e) {
+            System.out.println(argv + " does not serve, and is started again; it said: " + Files.readString(log));
+            exec.daemon(argv, Map.of(), log);
+            Awaitility.await().atMost(Duration.ofMinutes(1)).until(serves);
+        }
     }
 
     /** SIGKILL of the cache, and whatever the kernel still holds for the device is thrown away with it. */

@@ -42,6 +42,8 @@ class MirroredVolumeTest extends AdapterContract<MirroredVolume> {
         rig.b.in(() -> done(() -> rig.b.mirror.closeTarget(GROUP, volume, true, call())));
         rig.a.demote(volume, claim(1, "a"));
         Target target = rig.a.in(() -> rig.a.mirror.openTarget(GROUP, volume, SECOND, true, call()));
+        // a's agent would close its export when it notices that the link has ended, and the contract connects again
+        rig.a.mirror.close();
         rig.b.promote(volume, SECOND);
         mirrored = new MirroredVolume(GROUP, volume, SECOND, target);
     }
