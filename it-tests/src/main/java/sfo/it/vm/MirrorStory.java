@@ -1,37 +1,42 @@
 package sfo.it.vm;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import sfo.agent.demo.Lab;
 import sfo.it.vm.VmTestbed.Report;
 import sfo.it.vm.VmTestbed.Scenario;
 
 /**
- * A volume of our own mirror, by either front, while a writer has far more to write than there is memory; then, as a device
+ * A volume of our own mirror, by either front, while a writer has more to write than there is memory; then, as a device
  * of the kernel's NBD client, through the end of its core daemon and a power cut of both appliances.
  */
 final class MirrorStory {
     /** MiB that are written, and those that are left of the machine's memory meanwhile. */
-    private static final int WRITTEN = 200;
+    private static final int WRITTEN = 96;
 
-    private static final int LEFT = 100;
+    private static final int LEFT = 64;
 
     /**
-     * Without swap nobody can take from tmpfs what it has. What may wait to be written shrinks by and by, when there is less memory:
-     * a writer that begins at once soon fills all that is left.
+     * Without swap nobody can take from tmpfs what it has. The agent is as safe from the OOM killer as its unit makes it, and the
+     * testbed's command line wholly.
      */
-    private static final String PRESSED = """
-            set -e
-            mkdir -p /run/full
-            mount -t tmpfs -o size=100%% none /run/full
-            left() { awk '/MemAvailable/ { print int($2 / 1024) }' /proc/meminfo; }
-            i=0
-            while [ $(left) -gt %d ]; do i=$((i+1)); dd if=/dev/zero of=/run/full/$i bs=1M count=8 status=none; done
-            setsid sh -c '(dd if=/dev/zero of=%s/data/much bs=1M count=%d conv=fsync status=none && echo written
-            umount /run/full) &' </dev/null >/run/pressed 2>&1
-            """.formatted(LEFT, VolumeHand.MOUNT, WRITTEN);
+    private static final String TAKE_MEMORY = """
+            choom -n -900 -p $(pidof java)
+            for each in $(pidof socat) $$; do choom -n -1000 -p $each || [ ! -d /proc/$each ]; done
+            mount --mkdir -t tmpfs -o size=100%% none /run/full
+            fallocate -l $(awk '/MemAvailable/ { print int($2 / 1024) - %d }' /proc/meminfo)M /run/full/taken
+            """.formatted(LEFT);
+
+    private static final String MUCH = VolumeHand.MOUNT + "/data/much";
+    private static final String WRITE =
+            "choom -n 0 -- dd if=/dev/zero of=" + MUCH + " bs=1M count=" + WRITTEN + " conv=fsync status=none";
+    /** What nobody needs any more is copied to nobody. */
+    private static final String GIVE_BACK = "umount /run/full; rm " + MUCH + "; fstrim " + VolumeHand.MOUNT;
+
+    /** A machine that says nothing for so long hangs. */
+    private static final Duration PATIENCE = Duration.ofMinutes(10);
 
     private final VmLab lab;
     private final Hands byFuse;
@@ -100,21 +105,41 @@ final class MirrorStory {
         Hands.expect(lab.typed(appliance, "findmnt -no SOURCE " + VolumeHand.MOUNT), device);
     }
 
-    /** A machine that hangs ends the story. */
+    /** A host that has long been short of memory: the writer comes to its end, and nobody is killed. */
     private void pressed() throws IOException {
-        lab.typed("a", PRESSED);
-        long begun = System.nanoTime();
-        String said = "";
-        while (said.isBlank()) {
-            if (System.nanoTime() - begun > TimeUnit.MINUTES.toNanos(5)) {
-                throw new IOException("a writer that has more to write than there is memory does not come to its end");
-            }
-            said = lab.typed(
-                    "a", "for i in $(seq 50); do [ -s /run/pressed ] && break; sleep 0.2; done; cat /run/pressed");
+        // the kernel lowers its limit of dirty pages by and by, and at once when it is changed
+        lab.must("a", TAKE_MEMORY + "sysctl vm.dirty_ratio=21 vm.dirty_ratio=20");
+        Hands.expect(
+                lab.typed("a", WRITE + " && ! dmesg | grep 'Killed process' && echo written", PATIENCE), "written");
+        lab.must("a", GIVE_BACK);
+    }
+
+    /**
+     * By either front, a writer that begins before the kernel has lowered that limit, and so dirties all that is left. Whom the OOM
+     * killer takes then, and when, is chance; the daemons are the same afterwards, and the volume takes writes.
+     */
+    Report exhaust() throws IOException {
+        lab.boot(Lab.APPLIANCES);
+        List<String> acknowledged = new ArrayList<>();
+        List<String> lost = new ArrayList<>();
+        for (String appliance : Lab.APPLIANCES) {
+            Hands hands = appliance.equals("a") ? byFuse : byNbd;
+            Hands.expect(hands.ask(appliance, 1, "create", "promote", "format", "serve"), "serve: PRIMARY SOLO");
+            String daemons = lab.must(appliance, "pidof qemu-storage-daemon");
+            hands.during(appliance, 1, () -> {
+                String drained = "; sync && echo drained; dmesg | grep -o 'Killed process [^)]*)'";
+                lab.must(appliance, TAKE_MEMORY);
+                String said = lab.typed(appliance, WRITE + drained, PATIENCE);
+                System.out.print(said.indent(4));
+                Hands.expect(said, "drained");
+            });
+            Hands.expect(lab.must(appliance, GIVE_BACK + "; pidof qemu-storage-daemon"), daemons);
+            List<String> written = hands.written(appliance);
+            acknowledged.addAll(written);
+            lost.addAll(hands.missing(appliance, written));
+            byNbd.done("no memory, " + lab.must(appliance, "findmnt -no SOURCE " + VolumeHand.MOUNT));
         }
-        Hands.expect(said.contains("written") ? said : said + lab.typed("a", "dmesg | tail -n 60"), "written");
-        // what nobody needs any more is copied to nobody
-        lab.typed("a", "rm " + VolumeHand.MOUNT + "/data/much && fstrim " + VolumeHand.MOUNT);
+        return new Report(Scenario.memory, acknowledged.size(), lost, List.of(), byNbd.millis());
     }
 
     /** A writer waits, and sees no error. */

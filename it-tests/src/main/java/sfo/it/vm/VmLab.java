@@ -172,7 +172,18 @@ final class VmLab implements Lab {
 
     /** What a shell of the appliance says to that script, errors and all. */
     String typed(String appliance, String script) throws IOException {
-        return exec(shell(appliance), script, BOOT);
+        return typed(appliance, script, BOOT);
+    }
+
+    String typed(String appliance, String script, Duration limit) throws IOException {
+        try {
+            return exec(shell(appliance), script, limit);
+        } catch (IOException e) {
+            List<String> console = Files.readAllLines(console(appliance), StandardCharsets.ISO_8859_1);
+            String last = String.join("\n", console.subList(Math.max(0, console.size() - 20), console.size()));
+            throw new IOException(
+                    "on " + appliance + ":\n" + script.indent(4) + e.getMessage() + "; its console says:\n" + last, e);
+        }
     }
 
     /** The same of one in which every command has to end well. */

@@ -36,6 +36,8 @@ public final class VmTestbed implements Callable<Integer> {
         lun,
         /** the adapters of our own mirror, as a device of the kernel's NBD client and as a file by FUSE, short of memory too */
         mirror,
+        /** both of these when no memory is left at all */
+        memory,
         /** agents, and a volume on DRBD, exported by NFS-Ganesha, with a client that writes all the time and one that has a lock */
         drbd,
         /** the same by the kernel's NFS server and LIO, with forty shares, four disks and all auto-services */
@@ -67,7 +69,7 @@ public final class VmTestbed implements Callable<Integer> {
                     + " both sides that the other lacks; address: agents, and an address alone;"
                     + " contract: the tests of adapters that need such a kernel;"
                     + " adapter: a volume on DRBD, without agents; lun: the same on a LUN that both reach; mirror: our"
-                    + " own mirror, by the kernel's NBD client and by FUSE")
+                    + " own mirror, by the kernel's NBD client and by FUSE; memory: the same with no memory left")
     private Scenario scenario = Scenario.drbd;
 
     @Option(names = "--json", paramLabel = "FILE", description = "the figures as JSON")
@@ -107,6 +109,7 @@ public final class VmTestbed implements Callable<Integer> {
                 case adapter -> new AdapterStory(lab).tell();
                 case lun -> new LunStory(lab).tell();
                 case mirror -> new MirrorStory(lab).tell();
+                case memory -> new MirrorStory(lab).exhaust();
                 case split -> new SplitStory(lab).tell();
                 case kernel -> new KernelStory(lab).tell();
                 case drbd, address -> new VmStory(lab, scenario).tell();
