@@ -2,9 +2,6 @@ package sfo.agent.rules;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
-import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -30,10 +27,6 @@ import sfo.protocol.model.Volume.FileSystem;
 
 /** Which auto-services make sense in a group, how they change, and what one of them does to what it finds. */
 public final class AutoRules {
-    /** Part of a snapshot's name, which sorts by it. */
-    private static final DateTimeFormatter STAMP =
-            DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HHmmss.SSS'Z'").withZone(ZoneOffset.UTC);
-
     /** They take snapshots, too. */
     private static final List<FileSystem> OWN_CHECKSUMS = List.of(FileSystem.BTRFS, FileSystem.ZFS);
 
@@ -144,10 +137,10 @@ public final class AutoRules {
      */
     public static String snapshot(AutoService service, List<String> names, Instant at) {
         Instant last = names.stream()
-                .flatMap(name -> taken(service, name).stream())
+                .flatMap(name -> service.took(name).stream())
                 .max(Comparator.naturalOrder())
                 .orElse(Instant.MIN);
-        return service.name() + "-" + STAMP.format(last.isBefore(at) ? at : last.plusMillis(1));
+        return service.snapshotAt(last.isBefore(at) ? at : last.plusMillis(1));
     }
 
     /**
@@ -157,7 +150,7 @@ public final class AutoRules {
      */
     public static List<String> expired(AutoService service, List<String> names, Instant now) {
         Map<Instant, String> own = new TreeMap<>(Comparator.reverseOrder());
-        names.forEach(name -> taken(service, name).ifPresent(at -> own.put(at, name)));
+        names.forEach(name -> service.took(name).ifPresent(at -> own.put(at, name)));
         int count = service.retention().equals(Retention.NONE)
                 ? 1
                 : service.retention().count();
@@ -179,7 +172,7 @@ public final class AutoRules {
     /** Those that this service made, oldest first. */
     public static List<String> own(AutoService service, List<String> names) {
         return names.stream()
-                .filter(name -> taken(service, name).isPresent())
+                .filter(name -> service.took(name).isPresent())
                 .sorted()
                 .toList();
     }
@@ -202,18 +195,6 @@ public final class AutoRules {
                             + ": remove that there (zfs destroy -r, btrfs subvolume delete), and all is sent anew");
         }
         return last;
-    }
-
-    /** When it was taken; empty if it is not one of this service. */
-    private static Optional<Instant> taken(AutoService service, String name) {
-        String prefix = service.name() + "-";
-        try {
-            return name.startsWith(prefix)
-                    ? Optional.of(STAMP.parse(name.substring(prefix.length()), Instant::from))
-                    : Optional.empty();
-        } catch (DateTimeParseException another) {
-            return Optional.empty();
-        }
     }
 
     /**

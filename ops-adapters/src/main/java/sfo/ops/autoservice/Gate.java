@@ -142,7 +142,7 @@ final class Gate {
         if (service.kind() == AutoService.Kind.SNAP) {
             Optional<? extends Snapshots> snapshots = place.anySnapshots(group, service.volume());
             if (snapshots.isPresent()) {
-                snapshots.get().endTaking(service.name() + "-", call);
+                snapshots.get().endTaking(name -> service.took(name).isPresent(), call);
             }
         }
     }

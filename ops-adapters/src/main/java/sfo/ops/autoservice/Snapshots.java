@@ -1,6 +1,7 @@
 package sfo.ops.autoservice;
 
 import java.util.List;
+import java.util.function.Predicate;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 
@@ -14,6 +15,6 @@ public interface Snapshots {
 
     void remove(String name, Call call) throws HostException;
 
-    /** Takes away what is left of one that was cut off, if its name begins so; most take no time, and leave nothing. */
-    default void endTaking(String prefix, Call call) throws HostException {}
+    /** Takes away what is left of one that was cut off, if its name is such a one; most take no time, and leave nothing. */
+    default void endTaking(Predicate<String> named, Call call) throws HostException {}
 }

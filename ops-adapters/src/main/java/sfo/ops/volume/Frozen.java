@@ -37,12 +37,20 @@ final class Frozen {
         List<String> later = new ArrayList<>(List.of("setsid", "find", point, "-maxdepth", "0"));
         later.addAll(List.of("-exec", "sleep", LONGEST_SECONDS, ";", "-exec", "fsfreeze", "--unfreeze", "{}", ";"));
         Streaming thaws = exec.stream(later);
+        boolean refused = false; // one that is ended may have frozen it all the same
         try {
-            exec.need(call, "fsfreeze", "--freeze", point); // one that is ended may have frozen it all the same
+            Exec.Output freeze = exec.run(call, "fsfreeze", "--freeze", point);
+            refused = freeze.err().contains("busy");
+            if (!freeze.ok()) {
+                throw new HostException("cannot freeze " + point + ": "
+                        + freeze.err().strip()
+                        + (refused ? "; somebody else has it frozen; to end that: fsfreeze --unfreeze " + point : ""));
+            }
             return work.run();
         } finally {
-            if (exec.run(Call.within(Duration.ofSeconds(10)), "fsfreeze", "--unfreeze", point)
-                    .ok()) {
+            if (refused
+                    || exec.run(Call.within(Duration.ofSeconds(10)), "fsfreeze", "--unfreeze", point)
+                            .ok()) {
                 thaws.close();
             }
         }

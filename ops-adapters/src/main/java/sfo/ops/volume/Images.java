@@ -9,6 +9,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -48,7 +49,7 @@ record Images(Exec exec, Side side, Backing backing, Path folder) implements Sna
 
     @Override
     public void take(String name, Call call) throws HostException {
-        endTaking("", call);
+        endTaking(any -> true, call);
         Path unfinished = file(name + Kept.UNFINISHED);
         try {
             Files.createDirectories(folder);
@@ -64,7 +65,7 @@ record Images(Exec exec, Side side, Backing backing, Path folder) implements Sna
         } catch (IOException e) {
             throw new HostException("cannot make " + file(name) + ": " + e, e);
         } finally {
-            endTaking(name, Call.within(Duration.ofSeconds(30)));
+            endTaking(name::equals, Call.within(Duration.ofSeconds(30)));
         }
     }
 
@@ -102,9 +103,9 @@ record Images(Exec exec, Side side, Backing backing, Path folder) implements Sna
     }
 
     @Override
-    public void endTaking(String prefix, Call call) throws HostException {
+    public void endTaking(Predicate<String> named, Call call) throws HostException {
         for (String name : all()) {
-            if (name.startsWith(prefix) && name.endsWith(Kept.UNFINISHED)) {
+            if (name.endsWith(Kept.UNFINISHED) && named.test(name.substring(0, name.lastIndexOf(Kept.UNFINISHED)))) {
                 if (side.coreDaemon.running()) {
                     side.core.dropInstant(backing, call);
                 }

@@ -14,6 +14,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
@@ -306,9 +307,13 @@ final class Zfs {
                 "cannot look at dataset " + dataset + ": " + output.err().strip());
     }
 
-    /** Of a property that only later versions have. */
+    /** Of a property that only later versions have, and of a dataset that may not be there yet. */
     Optional<String> ifKnown(String property, String dataset, Call call) throws HostException {
         Exec.Output output = run(call, "zfs", "get", "-H", "-o", "value", property, dataset);
+        if (!output.ok() && Stream.of("invalid property", "does not exist").noneMatch(output.err()::contains)) {
+            throw new HostException(
+                    "zfs get " + property + " " + dataset + ": " + output.err().strip());
+        }
         return output.ok() ? Optional.of(output.out().strip()) : Optional.empty();
     }
 

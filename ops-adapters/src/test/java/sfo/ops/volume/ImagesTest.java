@@ -189,9 +189,9 @@ class ImagesTest {
         side.core.holdInstant(rig.a.mirror.backing(GROUP, volume), new Backing(begun, volume), call());
         rig.a.restartAgent();
         assertThat(snapshots().names(call())).isEmpty();
-        snapshots().endTaking("weekly-", call());
+        snapshots().endTaking("weekly-1"::equals, call());
         assertThat(begun).exists();
-        snapshots().endTaking("nightly-", call());
+        snapshots().endTaking("nightly-1"::equals, call());
         assertThat(begun).doesNotExist();
         snapshots().take("nightly-2", call());
 
@@ -205,5 +205,18 @@ class ImagesTest {
         assertThatThrownBy(() -> snapshots().take("nightly-3", call())).hasMessageContaining("no room for a snapshot");
         assertThat(own()).isDirectoryNotContaining("glob:**nightly-3*");
         MirrorRig.write(rig.a.point().resolve("data/more"), 1);
+    }
+
+    @Test
+    void whatSomebodyElseHasFrozenStaysFrozen() throws Exception {
+        serveOn("ext4");
+        String point = rig.a.point().toString();
+        exec.need(call(), "fsfreeze", "--freeze", point);
+        try {
+            assertThatThrownBy(() -> snapshots().take("one", call()))
+                    .hasMessageContaining("somebody else has it frozen");
+        } finally {
+            exec.need(call(), "fsfreeze", "--unfreeze", point); // refused where it is not frozen
+        }
     }
 }

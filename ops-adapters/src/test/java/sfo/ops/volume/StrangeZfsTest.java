@@ -46,14 +46,18 @@ class StrangeZfsTest {
         resource = new ImportedPool("g1", volume, folder.resolve("mnt/tank").toString(), new Claim(2, "b", "x"));
     }
 
-    /** @param cases how a shell answers, by all words of a command; these are noted in {@code asked} */
     private PoolImport answering(String cases) throws IOException {
+        return new PoolImport(zfs(cases), (g, v) -> folder.resolve("disk"));
+    }
+
+    /** @param cases how a shell answers, by all words of a command; these are noted in {@code asked} */
+    private Zfs zfs(String cases) throws IOException {
         Path script = folder.resolve("tool");
         Files.writeString(
                 script,
                 "#!/bin/sh\necho \"$*\" >> " + folder.resolve("asked") + "\ncase \"$*\" in\n" + cases + "esac\n");
         Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
-        return new PoolImport(new Zfs(new Exec(), List.of(script.toString())), (g, v) -> folder.resolve("disk"));
+        return new Zfs(new Exec(), List.of(script.toString()));
     }
 
     private List<String> imports() throws IOException {
@@ -131,5 +135,14 @@ class StrangeZfsTest {
                 + " property on and the system's hostid is not set.\" >&2; exit 1 ;;\n");
         assertThatThrownBy(() -> nameless.apply(resource, call())).hasMessageContaining("zgenhostid, then try again");
         assertThat(imports()).hasSize(2).noneMatch(line -> line.contains("-f"));
+    }
+
+    @Test
+    void aPropertyThatCannotBeReadIsNotTakenForAnUnknownOne() throws Exception {
+        Zfs old = zfs("*) echo \"bad property list: invalid property 'written'\" >&2; exit 2 ;;\n");
+        assertThat(old.ifKnown("written", "pool/tank", call())).isEmpty();
+        Zfs failing = zfs("*) echo 'pool I/O is currently suspended' >&2; exit 1 ;;\n");
+        assertThatThrownBy(() -> failing.ifKnown("written", "pool/tank", call()))
+                .hasMessageContaining("suspended");
     }
 }

@@ -3,7 +3,11 @@ package sfo.protocol.model;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -33,6 +37,10 @@ public record AutoService(
         Selection selection,
         boolean enabled,
         Instant since) {
+    /** Part of a snapshot's name, which sorts by it. */
+    private static final DateTimeFormatter STAMP =
+            DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HHmmss.SSS'Z'").withZone(ZoneOffset.UTC);
+
     /** By this name surveys say what syncs and tiers lack; a failover is not refused for it. */
     public static final String COPYING = "auto-sync, auto-tier";
 
@@ -150,6 +158,23 @@ public record AutoService(
     private static void atLeast(String what, long value) {
         if (value < 0) {
             throw new Invalid(what, value, "at least 0");
+        }
+    }
+
+    /** The name of the snapshot that it takes then. */
+    public String snapshotAt(Instant at) {
+        return name + "-" + STAMP.format(at);
+    }
+
+    /** When it took the snapshot of that name; empty if another one did, whose name may begin as its own does. */
+    public Optional<Instant> took(String snapshot) {
+        String prefix = name + "-";
+        try {
+            return snapshot.startsWith(prefix)
+                    ? Optional.of(STAMP.parse(snapshot.substring(prefix.length()), Instant::from))
+                    : Optional.empty();
+        } catch (DateTimeParseException another) {
+            return Optional.empty();
         }
     }
 }
