@@ -29,7 +29,7 @@
     <jvm.native.flags/>
     <argLine/>
     <!-- how many classes of tests run at once, where a module says so: more where they wait more than they compute -->
-    <junit.lanes>2</junit.lanes>
+    <junit.lanes>3</junit.lanes>
     <checks>-Xplugin:ErrorProne -XepOpt:NullAway:OnlyNullMarked=true -Xep:NullAway:ERROR -Xep:MissingSummary:OFF -Xep:BadImport:OFF -Xep:StringSplitter:OFF</checks>
     <junit.classes.at.once>
       junit.jupiter.execution.parallel.enabled = true

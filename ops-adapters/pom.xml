@@ -40,10 +40,6 @@
     </dependency>
   </dependencies>
 
-  <properties>
-    <junit.lanes>3</junit.lanes>
-  </properties>
-
   <build>
     <plugins>
       <plugin>
@@ -55,6 +51,23 @@
             <configurationParameters>${junit.classes.at.once}</configurationParameters>
           </properties>
         </configuration>
+        <executions>
+          <execution>
+            <id>default-test</id>
+            <configuration>
+              <excludedGroups>side-by-side</excludedGroups>
+            </configuration>
+          </execution>
+          <execution>
+            <id>side-by-side</id>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <groups>side-by-side</groups>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

@@ -70,7 +70,6 @@ class PoolIT {
     }
 
     @Test
-    @WhenAskedFor
     void aPoolIsTakenOverAfterAPowerCutAndGivenBackWithEverythingInIt() throws Exception {
         onA("cdp create demo/tank --size 128M --fs zfs");
         onA("share create demo s --smb --guest --volume tank");

@@ -126,7 +126,6 @@ abstract class SnapshotStories {
     }
 
     @Test
-    @WhenAskedFor
     void aPowerCutLosesWhatCameAfterTheLastSnapshotWhichIsSaidBeforeAndFoundLater() throws Exception {
         NavigableMap<String, NavigableSet<String>> before = lab.dump("b");
         inside("a", "sh", "-c", "echo early > " + ROOT + "/early");

@@ -9,8 +9,6 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.parallel.ResourceAccessMode;
-import org.junit.jupiter.api.parallel.ResourceLock;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.AdapterContract;
 import sfo.ops.api.Call;
@@ -25,7 +23,7 @@ import sfo.protocol.plan.Resource.MirroredVolume;
 
 /** a handed its volume over to b, which mirrors back to it: both are equal. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@ResourceLock(value = "mounts", mode = ResourceAccessMode.READ)
+@SideBySide
 class MirroredVolumeTest extends AdapterContract<MirroredVolume> {
     private static final Claim SECOND = claim(2, "b");
 

@@ -26,8 +26,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
-import org.junit.jupiter.api.parallel.ResourceAccessMode;
-import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import sfo.protocol.model.Claim;
@@ -40,7 +38,7 @@ import sfo.protocol.model.Volume.Mode;
 /** A database has its log on one volume and its tables on another; one of two links breaks, then the primary dies. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Execution(ExecutionMode.CONCURRENT)
-@ResourceLock(value = "mounts", mode = ResourceAccessMode.READ)
+@SideBySide
 class OneInstantTest {
     private static final Claim FIRST = claim(1, "a");
     private static final int BLOCK = 4096;

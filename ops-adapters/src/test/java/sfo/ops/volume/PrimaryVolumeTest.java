@@ -14,8 +14,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.parallel.ResourceAccessMode;
-import org.junit.jupiter.api.parallel.ResourceLock;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.CommandsContract;
 import sfo.ops.exec.Native;
@@ -30,7 +28,7 @@ import sfo.protocol.plan.Resource.PrimaryVolume;
 
 /** A replica that lost its primary is promoted, and put back. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@ResourceLock(value = "mounts", mode = ResourceAccessMode.READ)
+@SideBySide
 class PrimaryVolumeTest extends CommandsContract<PrimaryVolume> {
     private MirrorRig rig;
     private Volume volume;

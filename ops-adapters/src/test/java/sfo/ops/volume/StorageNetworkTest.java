@@ -20,8 +20,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
-import org.junit.jupiter.api.parallel.ResourceAccessMode;
-import org.junit.jupiter.api.parallel.ResourceLock;
 import sfo.config.load.Settings;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.Claim;
@@ -33,7 +31,7 @@ import sfo.protocol.model.Volume.FileSystem;
 /** Who may speak to a mirror, and how much of the network a resync takes. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Execution(ExecutionMode.CONCURRENT)
-@ResourceLock(value = "mounts", mode = ResourceAccessMode.READ)
+@SideBySide
 class StorageNetworkTest {
     private static final Claim FIRST = claim(1, "a");
     private static final long LIMIT = 1 << 20;
