@@ -55,10 +55,14 @@ abstract class LabStories {
         lab.boot("b");
         lab.startAgent("b", "sfo.faults=" + faults());
         sfo.createGroup(LIMIT);
-        onA("cdp create demo/tank --size 96M");
+        onA("cdp create demo/tank " + volume());
         onA("share create demo n --nfs --volume tank");
         onA("share create demo s --smb --guest --volume tank");
         awaitMirrors("a", "b");
+    }
+
+    String volume() {
+        return "--size 96M";
     }
 
     /** Settings are there, and can be changed. */

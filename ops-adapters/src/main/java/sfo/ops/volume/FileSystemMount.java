@@ -1,7 +1,6 @@
 package sfo.ops.volume;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -12,7 +11,6 @@ import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
-import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Tools;
 import sfo.protocol.json.Json;
@@ -23,8 +21,6 @@ import sfo.protocol.plan.Resource.MountedVolume;
 
 /** Mounts a primary volume, and keeps the claim on it: a volume that has met a higher claim is never served. */
 public final class FileSystemMount implements Adapter<MountedVolume> {
-    private static final String CLAIM = ".sfo/claim";
-
     private final Exec exec;
     private final BiFunction<String, Volume, Path> disks;
 
@@ -69,7 +65,7 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
                         ? "yes"
                         : "another: " + mount.get().file().orElse(mount.get().source()),
                 "claim",
-                ours ? claim(point).map(Json::text).orElse("") : "",
+                ours ? ClaimFile.read(point).map(Json::text).orElse("") : "",
                 "folder",
                 point.toString());
     }
@@ -108,16 +104,11 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
     }
 
     private static void stamp(MountedVolume resource, Path point) throws HostException {
-        Claim found = claim(point).orElse(Claim.NONE);
+        Claim found = ClaimFile.read(point).orElse(Claim.NONE);
         Claims.refuseStale(
                 "the file system of volume " + resource.volume().name(), resource.group(), found, resource.claim());
-        if (found.equals(resource.claim())) {
-            return;
-        }
-        try {
-            Durable.write(point.resolve(CLAIM), Json.bytes(resource.claim()));
-        } catch (IOException e) {
-            throw new HostException("cannot write the claim onto " + point + ": " + e.getMessage(), e);
+        if (!found.equals(resource.claim())) {
+            ClaimFile.write(point, resource.claim());
         }
     }
 
@@ -172,18 +163,6 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
             }
         } catch (IOException e) {
             throw new HostException("cannot look at " + disk + ": " + e.getMessage(), e);
-        }
-    }
-
-    private static Optional<Claim> claim(Path point) throws HostException {
-        Path file = point.resolve(CLAIM);
-        try {
-            return Files.exists(file) ? Optional.of(Json.read(Files.readString(file), Claim.class)) : Optional.empty();
-        } catch (IOException | UncheckedIOException e) {
-            throw new HostException(
-                    file + " cannot be read, so who served this volume last is not known: " + e.getMessage()
-                            + "; look at it, and remove it if it is damaged",
-                    e);
         }
     }
 
