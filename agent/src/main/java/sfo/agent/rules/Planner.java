@@ -147,7 +147,8 @@ public final class Planner {
                 Phase.STORAGE,
                 fileSystem(group, volume, mountPoint(in, volume.name()), in.claim()),
                 List.of(last),
-                60_000);
+                // with multihost ZFS first listens for the other host: about a minute in all, by its defaults
+                volume.hasPool() ? 180_000 : 60_000);
     }
 
     private static Resource fileSystem(String group, Volume volume, String mountPoint, Claim claim) {

@@ -76,8 +76,29 @@ final class LunStory {
         Hands.expect(hands.ask("b", 2, "export", "release"), "release: IDLE CLEAN");
         Hands.expect(hands.ask("a", 3, "promote", "import"), "import: PRIMARY");
         hands.done("a serves again");
-        return new Report(
-                Scenario.lun, acknowledged.size(), hands.missing("a", acknowledged), List.of(), hands.millis());
+        List<String> lost = new ArrayList<>(hands.missing("a", acknowledged));
+        Hands.expect(
+                lab.typed("a", "dd if=/dev/urandom of=" + VolumeHand.MOUNT + "/full bs=128k; zpool sync"),
+                "No space left");
+        withMultihost();
+        lost.addAll(hands.missing("b", acknowledged));
+        return new Report(Scenario.lun, acknowledged.size(), lost, List.of(), hands.millis());
+    }
+
+    /** Both of its refusals; the first past the reservation, which would silence {@code a}. In the end {@code b} serves. */
+    private void withMultihost() throws IOException {
+        lab.must("a", "zpool set multihost=on g1.tank");
+        lab.must(
+                "b",
+                "iscsiadm -m discovery -t st -p 10.78.0.13 --login; until [ -e /dev/disk/by-path/*lun-0 ]; do sleep 0.2; done");
+        Hands.expect(hands.ask("b", 4, "import"), "ZFS takes the host that had it last to be alive");
+        lab.cutPower("a");
+        lab.must("b", "mv /etc/hostid /run/hostid");
+        Hands.expect(hands.ask("b", 4, "promote", "import"), "zgenhostid, then try again");
+        hands.done("multihost refuses, and it is said why");
+        lab.must("b", "mv /run/hostid /etc/hostid");
+        Hands.expect(hands.ask("b", 4, "import"), "import: PRIMARY");
+        hands.done("b took it, full and with multihost");
     }
 
     private Report ofAFileSystem() throws IOException {
