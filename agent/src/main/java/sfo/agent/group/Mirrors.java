@@ -266,7 +266,7 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
                 ? "an operator ended its mirror; to begin it again: sfo cdp enable " + state.group() + "/"
                         + state.volume()
                 : obstacles.getOrDefault(key, "");
-        return why.isEmpty() ? state : state.explained(state.detail() + "; " + why);
+        return why.isEmpty() ? state : state.explainedToo(why);
     }
 
     private boolean isUnmirrored(MirrorState state) {

@@ -14,6 +14,8 @@ public final class SecretFile {
     private static final Set<PosixFilePermission> ITS_OWNERS =
             EnumSet.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
 
+    private static final int MOST_BYTES = 64 << 10;
+
     private SecretFile() {}
 
     /** @throws HostException if it can't be read, or others can read it too; it has nothing of what is in the file */
@@ -21,6 +23,10 @@ public final class SecretFile {
         try {
             if (!ITS_OWNERS.containsAll(Files.getPosixFilePermissions(file))) {
                 throw new HostException(file + " is open to others: chmod 600 " + file);
+            }
+            // a pipe would be waited for for ever
+            if (!Files.isRegularFile(file) || Files.size(file) > MOST_BYTES) {
+                throw new HostException(file + ": expected a plain file of at most " + (MOST_BYTES >> 10) + " KiB");
             }
             return Files.readAllLines(file);
         } catch (IOException e) {

@@ -46,6 +46,12 @@ public final class AllocatedFiles implements LunFiles {
             }
             Files.createDirectories(folder);
             Files.deleteIfExists(fresh);
+            // fallocate takes all there is before it fails, and so would clients' writes meanwhile
+            long free = Files.getFileStore(folder).getUsableSpace();
+            if (free < lun.bytes()) {
+                throw new HostException("no room for a disk of " + (lun.bytes() >> 20) + " MiB: volume " + lun.volume()
+                        + " has " + (free >> 20) + " MiB free; make room, or give a smaller size");
+            }
             exec.need(call, "fallocate", "--length", Long.toString(lun.bytes()), fresh.toString());
             try (FileChannel channel = FileChannel.open(fresh, StandardOpenOption.WRITE)) {
                 channel.force(true);

@@ -225,7 +225,7 @@ final class Mounts {
         return found.isEmpty()
                 ? Optional.empty()
                 : Optional.of(": still mounted in the mount namespace of " + String.join(", ", found.values())
-                        + "; end it, then try again");
+                        + "; end it, then try again. What starts after mount --make-rshared / keeps no such copy");
     }
 
     private static String name(Path process) {

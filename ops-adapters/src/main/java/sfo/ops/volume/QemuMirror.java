@@ -145,7 +145,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         } catch (HostException e) {
             found = String.valueOf(e.getMessage());
         }
-        return state.explained(state.detail().isEmpty() ? found : state.detail() + "; " + found);
+        return state.explainedToo(found);
     }
 
     @Override

@@ -83,7 +83,7 @@ class AllocatedFilesTest {
         Lun large = new Lun(2, "tank", "luns/vm-2", 64L << 20, "5f0c3b2a19d84e78");
         assertThatThrownBy(() -> files().make("g1", large, call(5)))
                 .isInstanceOf(HostException.class)
-                .hasMessageContaining("No space left");
+                .hasMessageContaining("volume tank has 40 MiB free");
         assertThat(dir.resolve("tank/luns").toFile().list()).isEmpty();
         files().make("g1", LUN, call(5));
         Lun smaller = new Lun(1, "tank", "luns/vm-1", 32L << 20, "5f0c3b2a19d84e77");

@@ -230,6 +230,8 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         void await(Role role, Sync sync) {
             Awaitility.await(name + " " + role + " " + sync)
                     .atMost(Duration.ofSeconds(30))
+                    // each look starts commands, which in the testbed leave a stream no processor
+                    .pollInterval(Duration.ofMillis(Boolean.getBoolean("sfo.testbed") ? 2000 : 100))
                     .until(() -> state().role() == role && state().sync() == sync);
         }
 

@@ -73,4 +73,9 @@ public record MirrorState(
         /** never mirrored */
         NEW
     }
+
+    /** With that after what its detail says already. */
+    public MirrorState explainedToo(String more) {
+        return explained(detail.isEmpty() ? more : detail + "; " + more);
+    }
 }

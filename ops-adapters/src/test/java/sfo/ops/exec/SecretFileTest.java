@@ -1,0 +1,22 @@
+package sfo.ops.exec;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import sfo.ops.api.Call;
+
+class SecretFileTest {
+    @ParameterizedTest
+    @ValueSource(strings = {"mkfifo", "truncate -s 4G"})
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void whatWouldBeReadForEverIsRefused(String making, @TempDir Path folder) throws Exception {
+        Path file = folder.resolve("secret");
+        new Exec().need(Call.within(Duration.ofSeconds(20)), "sh", "-c", "umask 077; " + making + " " + file);
+        assertThatThrownBy(() -> SecretFile.lines(file)).hasMessage(file + ": expected a plain file of at most 64 KiB");
+    }
+}
