@@ -81,7 +81,8 @@ final class ClaimFile {
         byte[] sector = String.format("%-" + SECTOR + "s", Json.text(claim)).getBytes(StandardCharsets.UTF_8);
         try {
             if (Files.exists(file) && Files.size(file) == sector.length) {
-                try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+                // SYNC for an agent that is killed between the two: the next one would find it, and not flush it
+                try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE, StandardOpenOption.SYNC)) {
                     Channels.newOutputStream(channel).write(sector);
                     channel.force(true);
                 }

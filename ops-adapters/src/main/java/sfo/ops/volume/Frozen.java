@@ -40,7 +40,7 @@ final class Frozen {
         boolean refused = false; // one that is ended may have frozen it all the same
         try {
             Exec.Output freeze = exec.run(call, "fsfreeze", "--freeze", point);
-            refused = freeze.err().contains("busy");
+            refused = freeze.err().contains("resource busy");
             if (!freeze.ok()) {
                 throw new HostException("cannot freeze " + point + ": "
                         + freeze.err().strip()
