@@ -29,7 +29,8 @@ final class Hands {
 
     /** What the adapters say to these acts, one after the other. */
     String ask(String appliance, int generation, String... acts) throws IOException {
-        String said = lab.typed(appliance, command(appliance, generation, acts) + " 2>&1");
+        String said =
+                lab.typed(appliance, command(appliance, generation, acts) + " 2>&1", VolumeHand.LIMIT.plusMinutes(1));
         System.out.print(said.indent(4));
         return said;
     }

@@ -51,7 +51,7 @@ final class VolumeHand {
     private static final int SESSION = 3;
 
     private static final String GROUP = "g1";
-    private static final Duration LIMIT = Duration.ofMinutes(3);
+    static final Duration LIMIT = Duration.ofMinutes(3);
 
     private final String address;
     private final String peer;

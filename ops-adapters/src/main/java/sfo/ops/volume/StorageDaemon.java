@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +26,7 @@ import sfo.ops.exec.Native;
 
 /**
  * One qemu-storage-daemon: a session of its own, never the agent's child. It is found again by its pid file, or else
- * among all processes, and known by the pid file's path on its command line. Not for several threads at once.
+ * among all processes, and known by the pid file's path on its command line. Any thread may ask it; one at a time starts and ends it.
  */
 final class StorageDaemon {
     static final String TOOL = "qemu-storage-daemon";
@@ -51,7 +52,8 @@ final class StorageDaemon {
     private final Path folder;
     private final String name;
     private final Consumer<JsonNode> events;
-    private @Nullable Qmp connection;
+    private final ReentrantLock connecting = new ReentrantLock();
+    private volatile @Nullable Qmp connection;
 
     /** @param folder where its socket, pid file and log lie: {@code name.qmp}, {@code name.pid}, {@code name.log} */
     StorageDaemon(Exec exec, Path folder, String name, Consumer<JsonNode> events) {
@@ -144,15 +146,23 @@ final class StorageDaemon {
         }
     }
 
-    /** The connection to its monitor, made anew if it is gone. */
+    /** The connection to its monitor, made anew if it is gone; by one thread, since a second client is never greeted. */
     Qmp monitor(Call call) throws HostException {
-        Qmp current = connection;
-        if (current == null || !current.isOpen()) {
-            current = Qmp.connect(monitor(), call, events);
-            connection = current;
-            pid().ifPresent(StorageDaemon::keep);
+        while (!connecting.tryLock()) {
+            call.check("waiting for the monitor of the " + name + " daemon in " + folder);
+            LockSupport.parkNanos(POLL.toNanos());
         }
-        return current;
+        try {
+            Qmp current = connection;
+            if (current == null || !current.isOpen()) {
+                current = Qmp.connect(monitor(), call, events);
+                connection = current;
+                pid().ifPresent(StorageDaemon::keep);
+            }
+            return current;
+        } finally {
+            connecting.unlock();
+        }
     }
 
     /** When memory runs out, others are ended before what serves a disk, and its program stays in memory. */

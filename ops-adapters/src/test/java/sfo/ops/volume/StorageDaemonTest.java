@@ -3,6 +3,7 @@ package sfo.ops.volume;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,8 +11,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -51,6 +56,26 @@ class StorageDaemonTest {
             System.out.println("frozen " + frozen.get() + ", runs " + daemon.pid() + ": " + said);
             assertThat(said).hasSize(daemon.pid().getAsLong() == frozen.get() ? 0 : 1);
         } finally {
+            daemon.end(Call.within(Duration.ofSeconds(10)));
+        }
+    }
+
+    /** As a snapshot and the watch do, of an agent that has just started. */
+    @Test
+    void severalThatAskAtOnceAreAllAnswered(@TempDir Path folder) throws Exception {
+        assumeTrue(Exec.find(StorageDaemon.TOOL).isPresent(), "skipped: no " + StorageDaemon.TOOL);
+        StorageDaemon daemon = new StorageDaemon(exec, folder, "core", event -> {});
+        Call call = Call.within(Duration.ofSeconds(30));
+        ExecutorService threads = Executors.newCachedThreadPool();
+        try {
+            daemon.start(List.of(), call);
+            daemon.disconnect();
+            Callable<JsonNode> asks = () -> daemon.execute(call, "query-version", Map.of());
+            for (Future<JsonNode> answer : threads.invokeAll(List.of(asks, asks, asks))) {
+                assertThat(answer.get().has("qemu")).isTrue();
+            }
+        } finally {
+            threads.shutdown();
             daemon.end(Call.within(Duration.ofSeconds(10)));
         }
     }

@@ -44,6 +44,11 @@ public record MirrorState(
         return new MirrorState(group, volume, role, claim, sync, since, earlier, bytesBehind, link, why);
     }
 
+    /** With that after what its detail says already. */
+    public MirrorState explainedToo(String more) {
+        return explained(detail.isEmpty() ? more : detail + "; " + more);
+    }
+
     public enum Role {
         /** nothing of it runs here */
         IDLE,
@@ -72,10 +77,5 @@ public record MirrorState(
         FAILED,
         /** never mirrored */
         NEW
-    }
-
-    /** With that after what its detail says already. */
-    public MirrorState explainedToo(String more) {
-        return explained(detail.isEmpty() ? more : detail + "; " + more);
     }
 }
