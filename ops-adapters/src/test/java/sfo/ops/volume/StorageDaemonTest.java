@@ -69,10 +69,12 @@ class StorageDaemonTest {
         ExecutorService threads = Executors.newCachedThreadPool();
         try {
             daemon.start(List.of(), call);
-            daemon.disconnect();
             Callable<JsonNode> asks = () -> daemon.execute(call, "query-version", Map.of());
-            for (Future<JsonNode> answer : threads.invokeAll(List.of(asks, asks, asks))) {
-                assertThat(answer.get().has("qemu")).isTrue();
+            for (int round = 0; round < 20; round++) {
+                daemon.disconnect();
+                for (Future<JsonNode> answer : threads.invokeAll(List.of(asks, asks, asks))) {
+                    assertThat(answer.get().has("qemu")).isTrue();
+                }
             }
         } finally {
             threads.shutdown();
