@@ -36,7 +36,7 @@ final class MirrorStory {
     private static final String GIVE_BACK = "umount /run/full; rm " + MUCH + "; fstrim " + VolumeHand.MOUNT;
 
     /** A machine that says nothing for so long hangs. */
-    private static final Duration PATIENCE = Duration.ofMinutes(10);
+    private static final Duration PATIENCE = Duration.ofMinutes(5);
 
     private final VmLab lab;
     private final Hands byFuse;

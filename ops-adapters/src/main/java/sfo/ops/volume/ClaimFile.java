@@ -58,7 +58,7 @@ final class ClaimFile {
     static void write(Path point, Claim claim) throws HostException {
         Path folder = point.resolve(FOLDER);
         try {
-            boolean written = isWritten(folder.resolve(FILE), claim);
+            boolean written = tryWrite(folder.resolve(FILE), claim);
             Optional<Path> earlier = secondName(point).map(folder::resolve);
             if (!written) {
                 Path named = folder.resolve(SECOND_NAME + Json.text(claim));
@@ -76,8 +76,8 @@ final class ClaimFile {
         }
     }
 
-    /** No, where there is one, and no room for the next. */
-    private static boolean isWritten(Path file, Claim claim) throws IOException {
+    /** False where the file is there, and there is no room to change it. */
+    private static boolean tryWrite(Path file, Claim claim) throws IOException {
         byte[] sector = String.format("%-" + SECTOR + "s", Json.text(claim)).getBytes(StandardCharsets.UTF_8);
         try {
             if (Files.exists(file) && Files.size(file) == sector.length) {

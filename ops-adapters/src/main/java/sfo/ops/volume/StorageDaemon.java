@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -148,9 +149,14 @@ final class StorageDaemon {
 
     /** The connection to its monitor, made anew if it is gone; by one thread, since a second client is never greeted. */
     Qmp monitor(Call call) throws HostException {
-        while (!connecting.tryLock()) {
-            call.check("waiting for the monitor of the " + name + " daemon in " + folder);
-            LockSupport.parkNanos(POLL.toNanos());
+        String waiting = "waiting for the monitor of the " + name + " daemon in " + folder;
+        try {
+            while (!connecting.tryLock() && !connecting.tryLock(call.left().toNanos(), TimeUnit.NANOSECONDS)) {
+                call.check(waiting);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new HostException("interrupted while " + waiting, e);
         }
         try {
             Qmp current = connection;
