@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -18,7 +19,6 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 import sfo.agent.boot.Main;
@@ -26,33 +26,59 @@ import sfo.agent.demo.Demo;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.model.Volume;
 
-/** What README.md and the units say is what the product does: words, options, exit codes, files, tests. */
-class ReadmeTest {
+/** Checks the README, the manual and the systemd unit against the product. */
+class ManualTest {
     private static final Path ROOT = Path.of("..");
+    private static final Path README = ROOT.resolve("README.md");
+    private static final Path MANUAL = ROOT.resolve("agent/docs");
+    private static final List<String> PRODUCT_MODULES = List.of("protocol", "config", "ops-adapters", "agent");
     private static final Pattern CODE = Pattern.compile("`([^`]+)`");
+    private static final Pattern LINK = Pattern.compile("\\]\\(([^):]+)\\)");
+    private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
     private static final Pattern TYPED = Pattern.compile("(?m)^ *[a-z]?[#$] (?:agent/bin/)?(sfo .*)$");
-    private static final Pattern OF_THE_TREE =
+    private static final Pattern REPOSITORY_PATH =
             Pattern.compile("\\.?(agent|protocol|config|ops-adapters|it-tests|ci|mvnw)(/\\S+)?");
 
+    /** An upper-case literal that has a dash, or that is the first argument of a new Reason. */
+    private static final Pattern REASON_CODE =
+            Pattern.compile("(?:new Reason\\(\\s*\"|\"(?=[A-Z]+-[A-Z]))([A-Z][A-Z-]+)\"");
+
+    /** A call that reads a key from a section of the settings file. */
+    private static final Pattern SETTINGS_KEY = Pattern.compile("\\.(?!equals\\()\\w+\\(\\s*\"([a-z][a-z-]*)\"");
+
+    /** These need a file or a third appliance that the fake agent lacks, so they are parsed but not run. */
+    private static final Pattern PARSED_ONLY = Pattern.compile("sfo (share import|group replace) .*");
+
     private final CommandLine words = Words.tree(80, verb -> {});
-    private String readme = "";
 
-    @BeforeEach
-    void read() throws IOException {
-        readme = Files.readString(ROOT.resolve("README.md"));
+    @Test
+    void readmeHasAtMostAThousandWords() throws IOException {
+        assertThat(Files.readString(README).strip().split("\\s+", -1).length).isLessThanOrEqualTo(1000);
     }
 
     @Test
-    void everythingThatItTypesIsUnderstood() {
-        List<String> typed = typed(readme);
-        assertThat(typed).hasSizeGreaterThan(10);
-        assertThat(typed).allSatisfy(ReadmeTest::assertUnderstood);
+    void readmeLinksEveryPageAndArchitectureLinksEveryDecision() throws IOException {
+        assertThat(files(MANUAL, ".md")).isNotEmpty().allSatisfy(page -> {
+            Path index = page.startsWith(MANUAL.resolve("adr")) ? MANUAL.resolve("architecture.md") : README;
+            assertThat(all(LINK, prose(index)).stream().map(index::resolveSibling))
+                    .as("links in %s", index)
+                    .contains(page);
+        });
     }
 
     @Test
-    void itsTableHasEveryVerbAndOnlyOptionsThatThereAre() {
+    void exampleCommandsAreAccepted() throws IOException {
+        List<String> typed = new ArrayList<>();
+        for (Path page : pages()) {
+            typed.addAll(typed(Files.readString(page)));
+        }
+        assertThat(typed).hasSizeGreaterThan(10).allSatisfy(ManualTest::assertAccepted);
+    }
+
+    @Test
+    void commandTablesListEverySubcommandAndOnlyRealOptions() throws IOException {
         Set<String> named = new TreeSet<>();
-        for (List<String> row : rows("verb")) {
+        for (List<String> row : rows("commands.md", "Command")) {
             for (String synopsis : code(row.get(0))) {
                 named.add(assertSynopsis(synopsis));
             }
@@ -61,8 +87,8 @@ class ReadmeTest {
     }
 
     @Test
-    void everyFormOfNmcLeadsToTheVerbOfItsRow() {
-        List<List<String>> rows = rows("NMC");
+    void nmcFormsMapToTheDocumentedCommands() throws IOException {
+        List<List<String>> rows = rows("commands.md", "NMC form");
         assertThat(rows).hasSizeGreaterThan(8).allSatisfy(row -> {
             List<String> today = List.of(code(row.get(1)).get(0).split(" ", -1));
             for (String form : code(row.get(0))) {
@@ -74,33 +100,76 @@ class ReadmeTest {
     }
 
     @Test
-    void itsExitCodesAreTheProducts() {
+    void exitCodesMatchTheProduct() throws IOException {
         Set<String> known = Stream.concat(
                         Arrays.stream(ExitCode.values()).map(code -> String.valueOf(code.code())), Stream.of("130"))
                 .collect(Collectors.toCollection(LinkedHashSet::new));
-        assertThat(rows("exit code").stream().map(row -> row.get(0)))
+        assertThat(rows("commands.md", "Exit code").stream().map(row -> row.get(0)))
                 .containsExactlyInAnyOrderElementsOf(known)
                 .containsExactlyInAnyOrderElementsOf(
                         words.getCommandSpec().usageMessage().exitCodeList().keySet());
     }
 
     @Test
-    void filesAndTestsThatItNamesAreThere() throws IOException {
-        Set<String> sources;
-        try (Stream<Path> tree = Files.walk(ROOT)) {
-            sources = tree.map(p -> p.getFileName().toString())
-                    .filter(name -> name.endsWith(".java"))
-                    .map(name -> name.substring(0, name.length() - ".java".length()))
-                    .collect(Collectors.toSet());
+    void everyReasonCodeHasACauseAndARemedy() throws IOException {
+        Set<String> codes = new TreeSet<>();
+        for (String module : PRODUCT_MODULES) {
+            for (Path file : files(ROOT.resolve(module + "/src/main"), ".java")) {
+                String source = Files.readString(file);
+                if (source.contains("Reason")) {
+                    codes.addAll(all(REASON_CODE, source));
+                }
+            }
         }
-        List<String> files = new ArrayList<>(all(Pattern.compile("\\]\\(([^)#:]+)\\)"), readme));
+        List<List<String>> rows = rows("reason-codes.md", "Code");
+        assertThat(rows.stream().flatMap(row -> code(row.get(0)).stream())).containsExactlyInAnyOrderElementsOf(codes);
+        assertThat(rows).allSatisfy(row -> assertThat(row.subList(1, 4)).doesNotContain(""));
+    }
+
+    /** Compares the components of dotted keys, because the loader reads one component at a time. */
+    @Test
+    void everySettingsKeyIsDocumented() throws IOException {
+        String loader = Files.readString(ROOT.resolve("config/src/main/java/sfo/config/load/SettingsFile.java"));
+        assertThat(rows("settings.md", "Key").stream()
+                        .flatMap(row -> code(row.get(0)).stream())
+                        .flatMap(key -> Arrays.stream(("sfo." + key).split("\\.", -1))))
+                .hasSameElementsAs(all(SETTINGS_KEY, loader));
+    }
+
+    @Test
+    void linksLeadToExistingFilesAndHeadings() throws IOException {
+        for (Path page : pages()) {
+            for (String link : all(LINK, prose(page))) {
+                String[] parts = link.split("#", 2);
+                Path target = parts[0].isEmpty() ? page : page.resolveSibling(parts[0]);
+                assertThat(target).as("%s in %s", link, page).exists();
+                if (parts.length == 2) {
+                    assertThat(anchors(target)).as("%s in %s", link, page).contains(parts[1]);
+                }
+            }
+        }
+    }
+
+    @Test
+    void namedFilesAndTestsExist() throws IOException {
+        List<Path> testSources = new ArrayList<>(files(ROOT.resolve("it-tests/src"), ".java"));
+        for (String module : PRODUCT_MODULES) {
+            testSources.addAll(files(ROOT.resolve(module + "/src"), ".java"));
+        }
+        Set<String> sources = testSources.stream()
+                .map(file -> file.getFileName().toString().replace(".java", ""))
+                .collect(Collectors.toSet());
+        List<String> files = new ArrayList<>();
         List<String> tests = new ArrayList<>();
-        for (String code : code(readme.replaceAll("(?s)```.*?```", ""))) {
-            String first = code.split(" ", -1)[0].replaceFirst("^\\./", "");
-            if (OF_THE_TREE.matcher(first).matches()) {
-                files.add(first);
-            } else if (code.matches("\\w+(Test|IT)")) {
-                tests.add(code);
+        for (Path page : pages()) {
+            for (String code : code(prose(page))) {
+                String first = code.split("\\s", -1)[0].replaceFirst("^\\./", "");
+                // Build output may not exist yet when this test runs.
+                if (REPOSITORY_PATH.matcher(first).matches() && !first.contains("/target/")) {
+                    files.add(first);
+                } else if (code.matches("\\w+(Test|IT)")) {
+                    tests.add(code);
+                }
             }
         }
         assertThat(files)
@@ -110,15 +179,21 @@ class ReadmeTest {
     }
 
     @Test
-    void theUnitStartsTheAgentWithWordsThatItKnows() throws IOException {
+    void systemdUnitStartsTheAgentWithValidArguments() throws IOException {
         String unit = Files.readString(ROOT.resolve("agent/systemd/sfo-agent.service"));
         List<String> starts = all(Pattern.compile("(?m)^ExecStart=/opt/sfo/bin/(sfo .*)$"), unit);
-        assertThat(starts).hasSize(1).allSatisfy(ReadmeTest::assertUnderstood);
+        assertThat(starts).hasSize(1).allSatisfy(ManualTest::assertAccepted);
         assertThat(unit).contains("KillMode=process").doesNotContainPattern("(?m)^(Private|Protect|ReadWrite)");
     }
 
-    private static void assertUnderstood(String line) {
+    private static void assertAccepted(String line) {
         String[] argv = argv(line).toArray(String[]::new);
+        if (PARSED_ONLY.matcher(line).matches()) {
+            assertThatCode(() -> Words.tree(80, verb -> {}).parseArgs(Arrays.copyOfRange(argv, 1, argv.length)))
+                    .as(line)
+                    .doesNotThrowAnyException();
+            return;
+        }
         String[] rest = Arrays.copyOfRange(argv, Math.min(2, argv.length), argv.length);
         switch (argv[1]) {
             case "agent" ->
@@ -131,14 +206,14 @@ class ReadmeTest {
                         .doesNotThrowAnyException();
             default ->
                 assertThat(situations()
-                                .map(agent -> said(agent, Arrays.copyOfRange(argv, 1, argv.length)))
+                                .map(agent -> outcome(agent, Arrays.copyOfRange(argv, 1, argv.length)))
                                 .toList())
                         .as(line)
                         .contains("0");
         }
     }
 
-    /** The pair as it is, as it was before it had a volume, and a group; with an agent that only votes, and with a pool. */
+    /** An example must succeed in one of these states: a pair, no volume, no group, a witness, a ZFS pool. */
     private static Stream<FakeOperations> situations() {
         FakeOperations noVolume = new FakeOperations();
         noVolume.groups.set(
@@ -155,13 +230,13 @@ class ReadmeTest {
         return Stream.of(new FakeOperations(), noVolume, noGroup, withWitness, withPool);
     }
 
-    private static String said(FakeOperations agent, String... argv) {
+    private static String outcome(FakeOperations agent, String... argv) {
         FakeConsole console = FakeConsole.script();
         int exit = console.words(agent, argv);
         return exit == 0 ? "0" : exit + ": " + console.err;
     }
 
-    /** @return the verb's words alone */
+    /** @return the subcommand's name, without arguments */
     private String assertSynopsis(String synopsis) {
         CommandLine verb = words;
         StringBuilder path = new StringBuilder();
@@ -205,11 +280,33 @@ class ReadmeTest {
         return leaves;
     }
 
-    /** Of the table whose first heading has that word: the rows' cells. */
-    private List<List<String>> rows(String heading) {
+    private static List<Path> pages() throws IOException {
+        return Stream.concat(Stream.of(README), files(MANUAL, ".md").stream()).toList();
+    }
+
+    private static List<Path> files(Path directory, String suffix) throws IOException {
+        try (Stream<Path> tree = Files.walk(directory)) {
+            return tree.filter(file -> file.toString().endsWith(suffix)).toList();
+        }
+    }
+
+    /** The page without its code blocks. */
+    private static String prose(Path page) throws IOException {
+        return Files.readString(page).replaceAll("(?s)```.*?```", "");
+    }
+
+    private static List<String> anchors(Path page) throws IOException {
+        return all(HEADING, prose(page)).stream()
+                .map(heading -> heading.toLowerCase(Locale.ROOT))
+                .map(heading -> heading.replaceAll("[^\\w -]", "").replace(' ', '-'))
+                .toList();
+    }
+
+    /** The rows of all tables on the page whose first column has this heading. */
+    private static List<List<String>> rows(String page, String heading) throws IOException {
         List<List<String>> rows = new ArrayList<>();
         boolean inside = false;
-        for (String line : readme.lines().toList()) {
+        for (String line : Files.readAllLines(MANUAL.resolve(page))) {
             if (!line.startsWith("|")) {
                 inside = false;
                 continue;
@@ -217,7 +314,7 @@ class ReadmeTest {
             List<String> cells = Arrays.stream(line.substring(1).split("\\|", -1))
                     .map(String::strip)
                     .toList();
-            if (cells.get(0).contains(heading) && code(cells.get(0)).isEmpty()) {
+            if (cells.get(0).equals(heading)) {
                 inside = true;
             } else if (inside && !cells.get(0).startsWith("---")) {
                 rows.add(cells);
@@ -241,10 +338,10 @@ class ReadmeTest {
         return pattern.matcher(text).results().map(found -> found.group(1)).toList();
     }
 
-    /** Words as a shell makes them, with double quotes. */
+    /** Splits a command line into arguments, honouring double quotes. */
     private static List<String> argv(String line) {
         Matcher each = Pattern.compile("\"([^\"]*)\"|(\\S+)").matcher(line);
-        return each.results().map(ReadmeTest::word).toList();
+        return each.results().map(ManualTest::word).toList();
     }
 
     private static String word(MatchResult found) {
