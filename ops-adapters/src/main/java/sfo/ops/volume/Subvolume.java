@@ -214,8 +214,9 @@ final class Subvolume extends Replicated {
         btrfs(call, "filesystem", "sync", folder.toString()); // what is written counts from then on
         String now = btrfs(call, "subvolume", "show", path.toString());
         String then = btrfs(call, "subvolume", "show", folder.resolve(snapshot).toString());
+        // Newer kernels do not advance the generation of an unchanged subvolume when a snapshot is taken.
         boolean takenOfIt = value(then, "Parent UUID").equals(value(now, "UUID"))
-                && value(now, "Generation").equals(value(then, "Gen at creation"));
+                && Long.parseLong(value(now, "Generation")) <= Long.parseLong(value(then, "Gen at creation"));
         boolean madeFromIt = value(now, "Parent UUID").equals(value(then, "UUID"))
                 && value(now, "Generation").equals(value(now, "Gen at creation"));
         return takenOfIt || madeFromIt;
