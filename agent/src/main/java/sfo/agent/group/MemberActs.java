@@ -93,7 +93,7 @@ final class MemberActs {
         } else if (act instanceof Act.AcceptLoss a) {
             mirrors.tell(new Mirrors.AcceptLoss(me.group(), a.accepted()));
         } else if (act instanceof Act.PeerMirrors a) {
-            mirrors.tell(new Mirrors.PeerStates(me.group(), a.states()));
+            mirrors.tell(new Mirrors.PeerStates(me.group(), a.peer(), a.states()));
         } else if (act instanceof Act.KeepMirror a) {
             mirrors.tell(new Mirrors.Wanted(me.group(), a.volume(), a.wanted(), operators.error(a.wish())));
         } else if (act instanceof Act.SayHello) {

@@ -22,6 +22,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
+import sfo.agent.rules.ReplicaRules;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.Mirror;
@@ -61,7 +62,7 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
             implements Command {}
 
     /** The other side's view, from its heartbeat. */
-    public record PeerStates(String group, List<MirrorState> states) implements Command {}
+    public record PeerStates(String group, String peer, List<MirrorState> states) implements Command {}
 
     public record PeerSays(MirrorMessage message) implements Command {}
 
@@ -90,7 +91,8 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
     private final TimerScheduler<Command> timers;
     private final Map<String, Standing> groups = new HashMap<>();
     private final Map<String, List<MirrorState>> states = new HashMap<>();
-    private final Map<String, List<MirrorState>> others = new HashMap<>();
+    /** What each peer last reported, by group and peer. */
+    private final Map<String, Map<String, List<MirrorState>>> others = new HashMap<>();
     /** By the target that a copy is to go to, what its side says to that. */
     private final Map<Target, CompletableFuture<Optional<String>>> begun = new ConcurrentHashMap<>();
 
@@ -181,7 +183,7 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
     }
 
     private Behavior<Command> peerStates(PeerStates c) {
-        others.put(c.group(), c.states());
+        others.computeIfAbsent(c.group(), group -> new HashMap<>()).put(c.peer(), c.states());
         return paced();
     }
 
@@ -189,8 +191,9 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
     private Behavior<Command> paced() {
         boolean works = groups.values().stream()
                 .filter(Standing::holds)
-                .flatMap(standing -> statesOf(standing).stream())
-                .anyMatch(state -> state.sync() != Sync.REPLICATING || !otherReplicates(state));
+                .anyMatch(standing -> statesOf(standing).stream()
+                        .anyMatch(state -> state.sync() != Sync.REPLICATING
+                                || !unconfirmed(standing, state).isEmpty()));
         if (!works) {
             timers.cancel(Tick.INSTANCE);
         } else if (!timers.isTimerActive(Tick.INSTANCE)) {
@@ -318,21 +321,17 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
                         volume.get(),
                         new MirrorMessage.OpenTarget(
                                 around.self(), group, volume.get(), standing.claim(), accepted.contains(group)));
-            } else if (state.sync() == Sync.REPLICATING && !otherReplicates(state)) {
-                tellOther(
-                        standing,
-                        volume.get(),
-                        new MirrorMessage.Synced(around.self(), group, volume.get(), standing.claim(), state.link()));
+            } else if (state.sync() == Sync.REPLICATING) {
+                MirrorMessage synced =
+                        new MirrorMessage.Synced(around.self(), group, volume.get(), standing.claim(), state.link());
+                unconfirmed(standing, state).forEach(peer -> around.peers().tell(peer, synced));
             }
         }
     }
 
-    private boolean otherReplicates(MirrorState mine) {
-        return others.getOrDefault(mine.group(), List.of()).stream()
-                .anyMatch(s -> s.volume().equals(mine.volume())
-                        && s.link().equals(mine.link())
-                        && s.role() == Role.SECONDARY
-                        && s.sync() == Sync.REPLICATING);
+    private List<String> unconfirmed(Standing standing, MirrorState primary) {
+        return ReplicaRules.unconfirmed(
+                standing.group(), around.self(), primary, others.getOrDefault(primary.group(), Map.of()));
     }
 
     private void tellOther(Standing standing, Volume volume, MirrorMessage message) {

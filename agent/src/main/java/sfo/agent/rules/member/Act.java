@@ -84,7 +84,7 @@ public sealed interface Act {
     record AcceptLoss(boolean accepted) implements Act {}
 
     /** What a peer says of its side of the mirrors. */
-    record PeerMirrors(List<MirrorState> states) implements Act {}
+    record PeerMirrors(String peer, List<MirrorState> states) implements Act {}
 
     /** Begins or ends a volume's mirror. */
     record KeepMirror(String wish, Volume volume, boolean wanted) implements Act {}

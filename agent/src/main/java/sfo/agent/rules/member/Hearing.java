@@ -112,7 +112,7 @@ final class Hearing {
         if (beat.claim().appliance().equals(beat.from())) {
             t.holdersHeard.put(beat.from(), t.now.nanos());
         }
-        t.act(new Act.PeerMirrors(beat.mirrors()));
+        t.act(new Act.PeerMirrors(beat.from(), beat.mirrors()));
         expectWord(t, beat.from());
         if (first) {
             t.send(beat.from(), own(t));

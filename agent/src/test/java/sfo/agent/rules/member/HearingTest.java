@@ -173,7 +173,7 @@ class HearingTest {
     void whatAPeerSaysOfItsMirrorsIsPassedOn() {
         OneMember b = OneMember.of("b", GROUP, A1).hears(Sample.standingBy("a", A1));
         assertThat(b.acts(Act.PeerMirrors.class))
-                .containsExactly(new Act.PeerMirrors(List.of(Sample.mirror(Sync.LOST, Optional.empty()))));
+                .containsExactly(new Act.PeerMirrors("a", List.of(Sample.mirror(Sync.LOST, Optional.empty()))));
     }
 
     @Test
