@@ -1,11 +1,13 @@
 package sfo.agent.control;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
+import sfo.protocol.control.Views;
 
 /** Failing over, back, and what is looked at before. */
 final class FailoverVerbs {
@@ -32,7 +34,12 @@ final class FailoverVerbs {
     static final class Check extends OnGroup {
         @Override
         Answer run() {
-            return session().await(operations().check(group(group)));
+            Answer answer = session().await(operations().check(group(group)));
+            // The text form of the report already lists its reasons.
+            boolean listed = !json
+                    && answer.body().orElse("") instanceof Views.CheckView report
+                    && report.reasons().equals(answer.reasons());
+            return listed ? new Answer(answer.exit(), answer.text(), List.of(), answer.body()) : answer;
         }
     }
 

@@ -2,11 +2,16 @@ package sfo.agent.control;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 
 /** Text in columns. The last column is wrapped at the terminal's width; the others are as wide as they need. */
 final class Table {
     private static final int GAP = 2;
     private static final int LEAST = 24;
+
+    /** A command after "run:" counts as one word, so that it can be copied from a single line. */
+    private static final Pattern WORD = Pattern.compile("(?<=^| )((?:on \\S+, )?run: [^;)]*)?[^ ]*");
 
     private final String indent;
     private final List<List<String>> rows = new ArrayList<>();
@@ -50,7 +55,8 @@ final class Table {
         List<String> lines = new ArrayList<>();
         for (String paragraph : text.split("\n", -1)) {
             StringBuilder line = new StringBuilder();
-            for (String word : paragraph.split(" ", -1)) {
+            for (String word :
+                    WORD.matcher(paragraph).results().map(MatchResult::group).toList()) {
                 int room = lines.isEmpty() ? first : others;
                 if (line.length() > 0 && line.length() + 1 + word.length() > room) {
                     lines.add(line.toString());

@@ -16,6 +16,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
@@ -58,6 +59,7 @@ public final class AgentOperations implements Operations {
     private final MemberOperations membership;
     private final AutoOperations auto;
     private final Discovery discovery;
+    final PrerequisiteChecks prerequisites = new PrerequisiteChecks(this);
 
     public AgentOperations(AgentContext agent, GroupsPart part) {
         this.agent = agent;
@@ -138,7 +140,7 @@ public final class AgentOperations implements Operations {
                         List.of()));
     }
 
-    private CompletionStage<List<Views.MemberView>> members() {
+    CompletionStage<List<Views.MemberView>> members() {
         return agent.members().exceptionally(restarting -> List.of());
     }
 
@@ -254,7 +256,18 @@ public final class AgentOperations implements Operations {
         String done = asked.shares().size() == 1
                 ? first.protocol() + " share " + first.name() + " is served"
                 : asked.shares().size() + " more shares are served";
-        return change(asked.group(), d -> DefinitionRules.withShares(d, asked.shares()), done, by);
+        UnaryOperator<GroupDefinition> change = d -> DefinitionRules.withShares(d, asked.shares());
+        Supplier<CompletionStage<Answer>> create = () -> change(asked.group(), change, done, by);
+        // Where no change is possible, the group member refuses with its own reason codes.
+        return isChangeable(asked.group())
+                .thenCompose(changeable ->
+                        changeable ? ifPossible(asked.group(), change, now -> create.get()) : create.get());
+    }
+
+    private CompletionStage<Boolean> isChangeable(String group) {
+        return names().thenCompose(known -> known.contains(group)
+                ? snapshot(group).thenApply(s -> notNow(group, s).isEmpty())
+                : CompletableFuture.completedFuture(false));
     }
 
     @Override
@@ -384,16 +397,7 @@ public final class AgentOperations implements Operations {
             } catch (IllegalArgumentException e) {
                 return CompletableFuture.completedFuture(Answer.of(ExitCode.USAGE, String.valueOf(e.getMessage())));
             }
-            return survey(then.members()).thenCompose(surveys -> {
-                List<String> lacks = surveys.stream()
-                        .flatMap(survey -> DefinitionRules.lacks(then, survey).stream())
-                        .toList();
-                return lacks.isEmpty()
-                        ? next.apply(now)
-                        : CompletableFuture.completedFuture(Answer.refused(
-                                "nothing was changed: " + String.join("; ", lacks) + "; then type it again",
-                                List.of()));
-            });
+            return prerequisites.guard(now, then, () -> next.apply(now));
         });
     }
 
@@ -410,7 +414,9 @@ public final class AgentOperations implements Operations {
 
     @Override
     public CompletionStage<Answer> check(String group) {
-        return discovery.beside(group, wish(group, false, new Wish.Check(), AgentOperations::unseen));
+        return discovery.beside(
+                group,
+                wish(group, false, new Wish.Check(), AgentOperations::unseen).thenCompose(prerequisites::addTo));
     }
 
     @Override

@@ -21,11 +21,11 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import sfo.agent.rules.AccountRules;
 import sfo.agent.rules.BackupRules;
-import sfo.agent.rules.DefinitionRules;
 import sfo.agent.rules.DossierRules;
 import sfo.agent.rules.DossierRules.Heard;
 import sfo.agent.rules.DossierRules.Probe;
 import sfo.agent.rules.FenceRules;
+import sfo.agent.rules.Prerequisites;
 import sfo.agent.rules.ReadinessRules;
 import sfo.agent.rules.Sign;
 import sfo.agent.rules.member.Act;
@@ -254,7 +254,7 @@ final class Assessor {
 
     /** What this host lacks, each once. */
     private List<String> lacks(GroupDefinition group) {
-        return around.host().lacks(plugin -> DefinitionRules.uses(group, plugin)).stream()
+        return around.host().lacks(plugin -> Prerequisites.uses(group, plugin)).stream()
                 .map(lack -> lack.what() + ": " + lack.mend())
                 .distinct()
                 .toList();

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import sfo.agent.rules.AutoRules;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -36,45 +37,28 @@ final class AutoOperations {
     CompletionStage<Answer> create(Requests.NewService n, Operator by) {
         String group = n.group();
         AutoService service = n.service();
-        return operations.snapshot(group).thenCompose(s -> {
-            Optional<Answer> refused = operations.notNow(group, s);
-            if (refused.isPresent()) {
-                return CompletableFuture.completedFuture(refused.get());
-            }
-            GroupDefinition now = s.state().definition().orElseThrow();
-            try {
-                AutoRules.with(now, service);
-            } catch (Invalid e) {
-                return CompletableFuture.completedFuture(Answer.of(ExitCode.USAGE, String.valueOf(e.getMessage())));
-            }
-            return flaws(now, service)
-                    .thenCompose(flaws -> flaws.isEmpty()
-                            ? operations.change(
-                                    group,
-                                    d -> AutoRules.with(d, service),
-                                    "auto-service " + service.name() + " runs by its schedule; see: sfo auto show "
-                                            + group + " " + service.name(),
-                                    by)
-                            : CompletableFuture.completedFuture(Answer.refused(
-                                    "nothing was changed: " + String.join("; ", flaws) + "; then type it again",
-                                    List.of())));
-        });
+        UnaryOperator<GroupDefinition> change = d -> AutoRules.with(d, service);
+        String done = "auto-service " + service.name() + " runs by its schedule; see: sfo auto show " + group + " "
+                + service.name();
+        return operations.ifPossible(
+                group,
+                change,
+                now -> refusal(group, service)
+                        .thenCompose(refusal -> refusal.isPresent()
+                                ? CompletableFuture.completedFuture(refusal.get())
+                                : operations.change(group, change, done, by)));
     }
 
-    /** What speaks against it, here and on other members. */
-    private CompletionStage<List<String>> flaws(GroupDefinition group, AutoService service) {
-        return operations.survey(group.members()).thenCompose(surveys -> {
-            List<String> lacks = AutoRules.lacks(service, surveys);
-            return lacks.isEmpty()
-                    ? part.runner().blocking(() -> {
-                        try {
-                            part.host().serviceRuns().check(group.name(), service, Call.within(LIMIT));
-                            return List.of();
-                        } catch (HostException e) {
-                            return List.of(String.valueOf(e.getMessage()));
-                        }
-                    })
-                    : CompletableFuture.completedFuture(lacks);
+    /** Why the service cannot run on this appliance. */
+    private CompletionStage<Optional<Answer>> refusal(String group, AutoService service) {
+        return part.runner().blocking(() -> {
+            try {
+                part.host().serviceRuns().check(group, service, Call.within(LIMIT));
+                return Optional.empty();
+            } catch (HostException e) {
+                return Optional.of(
+                        Answer.refused("nothing was changed: " + e.getMessage() + "; then type it again", List.of()));
+            }
         });
     }
 

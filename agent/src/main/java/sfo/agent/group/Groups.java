@@ -33,6 +33,7 @@ import sfo.ops.api.HostException;
 import sfo.protocol.control.Views.StorageView;
 import sfo.protocol.control.Views.SurveyView;
 import sfo.protocol.events.RegistryEvent;
+import sfo.protocol.model.Feature;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.MirrorMessage;
@@ -307,7 +308,9 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                         around.settings().witness(),
                         around.settings().peers().stream()
                                 .map(Settings.Peer::appliance)
-                                .toList()))
+                                .toList(),
+                        List.of(),
+                        Feature.supported()))
                 .thenCombine(storage, SurveyView::with)
                 .whenComplete((survey, error) -> {
                     if (error == null) {

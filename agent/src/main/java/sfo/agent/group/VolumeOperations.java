@@ -68,6 +68,15 @@ final class VolumeOperations {
         } catch (IllegalArgumentException e) {
             return CompletableFuture.completedFuture(Answer.of(ExitCode.USAGE, String.valueOf(e.getMessage())));
         }
+        return operations.prerequisites.guard(
+                group,
+                DefinitionRules.withVolumes(group, volumes, n.pattern()),
+                () -> provision(n, s, volumes, by, progress));
+    }
+
+    private CompletionStage<Answer> provision(
+            Requests.NewVolumes n, GroupViews.Known s, List<Volume> volumes, Operator by, Consumer<Progress> progress) {
+        GroupDefinition group = s.state().definition().orElseThrow();
         progress.accept(new Progress("create", "replicas", "backing on every member", "running", 0, ""));
         return replicas(
                         group.name(),

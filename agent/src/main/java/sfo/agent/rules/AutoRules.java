@@ -109,20 +109,6 @@ public final class AutoRules {
                                                 .collect(Collectors.joining(", "))));
     }
 
-    /** What members lack for a service. */
-    public static List<String> lacks(AutoService service, List<Views.SurveyView> surveys) {
-        if (service.destination().isEmpty()
-                || Destination.parse(service.destination()).isStream()) {
-            return List.of();
-        }
-        return surveys.stream()
-                .flatMap(survey -> survey.plugins().stream()
-                        .filter(p -> p.name().equals(AutoService.COPYING))
-                        .flatMap(p -> p.lacks().stream())
-                        .map(lack -> survey.appliance() + " lacks " + lack))
-                .toList();
-    }
-
     private static String word(Enum<?> value) {
         return value.name().toLowerCase(java.util.Locale.ROOT);
     }

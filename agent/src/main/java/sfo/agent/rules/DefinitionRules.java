@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
@@ -22,6 +21,7 @@ import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.Nic;
+import sfo.protocol.model.Reason;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Terms;
 import sfo.protocol.model.Volume;
@@ -103,71 +103,12 @@ public final class DefinitionRules {
                                             .map(Views.NicView::device)
                                             .collect(Collectors.joining(", "))));
         }
-        flaws.addAll(lacks(group, survey));
+        Prerequisites.toJoin(group, survey).forEach(reason -> flaws.add(withRemedy(reason)));
         return flaws;
     }
 
-    /** What an appliance lacks for what travels with this group, each once. */
-    public static List<String> lacks(GroupDefinition group, Views.SurveyView survey) {
-        return lacks(survey, adapter -> uses(group, adapter));
-    }
-
-    private static List<String> lacks(Views.SurveyView survey, Predicate<String> adapters) {
-        return survey.plugins().stream()
-                .filter(plugin -> adapters.test(plugin.name()))
-                .flatMap(plugin -> plugin.lacks().stream())
-                .map(lack -> survey.appliance() + " lacks " + lack)
-                .distinct()
-                .toList();
-    }
-
-    /**
-     * Whether there is anything in this group for that adapter; what every group may want next is in each.
-     *
-     * @param adapter the name of its kind of resource
-     */
-    public static boolean uses(GroupDefinition group, String adapter) {
-        if (isForLease(adapter)) {
-            return group.lease().isPresent();
-        }
-        if (adapter.equals(Resource.ImportedPool.class.getSimpleName())) {
-            return group.volumes().stream().anyMatch(Volume::hasPool);
-        }
-        if (adapter.equals(Volume.DRBD_PLUGIN)) {
-            return group.volumes().stream().anyMatch(volume -> volume.drbd().isPresent());
-        }
-        if (adapter.equals(Volume.BTRFS_PLUGIN)) {
-            return group.volumes().stream()
-                    .anyMatch(volume -> volume.subvolume().isPresent());
-        }
-        if (adapter.equals(Volume.RESERVATIONS_PLUGIN)) {
-            return group.sharedVolume().isPresent();
-        }
-        if (adapter.equals(Volume.SESSIONS_PLUGIN)) {
-            return group.volumes().stream().anyMatch(Volume::isLun);
-        }
-        if (adapter.equals(Volume.ZFS_PLUGIN)) {
-            return group.volumes().stream().anyMatch(volume -> volume.dataset().isPresent());
-        }
-        if (adapter.equals(AutoService.COPYING)) {
-            return false; // asked for when such a service is made
-        }
-        if (adapter.equals(Volume.NBD_PLUGIN)) {
-            return false; // without it a volume is a file by FUSE
-        }
-        if (adapter.equals(Domain.PLUGIN)) {
-            return group.domain().isPresent();
-        }
-        for (KernelServer server : KernelServer.values()) {
-            if (adapter.equals(server.plugin())) {
-                return group.byKernel().contains(server);
-            }
-        }
-        if (adapter.equals(Resource.NfsServer.class.getSimpleName())) {
-            return !group.byKernel().contains(KernelServer.NFS);
-        }
-        return !adapter.equals(Resource.IscsiServer.class.getSimpleName())
-                || (!group.targets().isEmpty() && !group.byKernel().contains(KernelServer.ISCSI));
+    private static String withRemedy(Reason reason) {
+        return reason.text() + " (" + reason.mend() + ")";
     }
 
     /**
@@ -222,8 +163,8 @@ public final class DefinitionRules {
         return d.withDomain(Optional.empty());
     }
 
-    private static boolean isForLease(String adapter) {
-        return adapter.equals(Resource.IsolationLease.class.getSimpleName());
+    private static boolean isForLease(Views.PluginView plugin) {
+        return plugin.name().equals(Resource.IsolationLease.class.getSimpleName());
     }
 
     public static GroupDefinition withMac(GroupDefinition d, String slot, MacChoice mac) {
@@ -274,7 +215,8 @@ public final class DefinitionRules {
         for (Views.SurveyView survey : surveys) {
             older(survey, flaws);
             if (after.members().contains(survey.appliance()) && after.lease().isPresent()) {
-                flaws.addAll(lacks(survey, DefinitionRules::isForLease));
+                Prerequisites.missing(survey, DefinitionRules::isForLease, Reason.Weight.BLOCKS)
+                        .ifPresent(reason -> flaws.add(withRemedy(reason)));
             }
             strangers(after.on(after.terms()), survey, flaws);
         }

@@ -90,9 +90,7 @@ public final class ReadinessRules {
                         "sfo group show " + in.group().name()));
             }
         }
-        for (String lack : in.lacks()) {
-            reasons.add(new Reason("ADAPTER-LACKS", Weight.BLOCKS, lack, "sfo plugin list"));
-        }
+        Prerequisites.reason(in.self(), in.lacks(), Weight.BLOCKS).ifPresent(reasons::add);
         for (String line : in.startedAtBoot()) {
             reasons.add(new Reason(
                     AT_BOOT,

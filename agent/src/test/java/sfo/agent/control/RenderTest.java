@@ -219,4 +219,11 @@ class RenderTest {
         String command = "x".repeat(100);
         assertThat(new Table("").row("a", "type " + command).text(40).lines()).anyMatch(l -> l.contains(command));
     }
+
+    @Test
+    void aCommandToRunIsNotWrapped() {
+        String command = "run: apt-get install libnfs-utils nfs-ganesha nfs-ganesha-vfs rpcbind";
+        assertThat(Table.wrap("first  " + command + "; then try again", 30, 30))
+                .containsExactly("first ", command + ";", "then try again");
+    }
 }

@@ -122,12 +122,15 @@ class AutoRulesTest {
     void membersThatLackWhatACopyNeedsAreNamed() {
         List<Views.SurveyView> surveys = List.of(new Views.SurveyView(
                 "b", List.of(), List.of(new Views.PluginView(AutoService.COPYING, "x", "y", false, List.of("rsync")))));
-        assertThat(AutoRules.lacks(sync("/backup"), surveys)).containsExactly("b lacks rsync");
-        assertThat(AutoRules.lacks(snap("s", 1, 0), surveys)).isEmpty();
         GroupDefinition copies = AutoRules.with(btrfs(), sync("/backup"));
-        assertThat(DefinitionRules.lacks(copies, surveys.get(0)))
-                .as("no reason to refuse a group, or a failover")
+        assertThat(Prerequisites.toChange(btrfs(), copies, surveys))
+                .extracting(Reason::text)
+                .containsExactly("b lacks rsync");
+        assertThat(Prerequisites.toChange(copies, AutoRules.with(copies, snap("other", 1, 0)), surveys))
                 .isEmpty();
+        assertThat(Prerequisites.toFailOver(copies, surveys.get(0), "a"))
+                .extracting(Reason::weight)
+                .containsExactly(Reason.Weight.WARNS);
     }
 
     @Test

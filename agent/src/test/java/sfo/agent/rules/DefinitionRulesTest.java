@@ -119,14 +119,16 @@ class DefinitionRulesTest {
     void aGroupIsNotMadeWhereAMemberIsSilentOrLacksSomething() {
         Views.NicView used = new Views.NicView("eth0", "02:00:00:00:00:01", true, List.of(), "carries the mirrors");
         Views.NicView other = new Views.NicView("eth9", "02:00:00:00:00:02", true, List.of(), "free");
-        Views.PluginView samba = new Views.PluginView("samba", "share", "", false, List.of("smbd (samba)"));
+        Views.PluginView samba = new Views.PluginView("SmbServer", "share", "", false, List.of("smbd (samba)"));
         Views.SurveyView a = new Views.SurveyView("a", List.of(used), List.of());
         Views.SurveyView b = new Views.SurveyView("b", List.of(other), List.of(samba));
 
         assertThat(DefinitionRules.flaws(GROUP, List.of(a)))
                 .containsExactly("b does not answer: is its agent running?");
         assertThat(DefinitionRules.flaws(GROUP, List.of(a, b)))
-                .containsExactly("no NIC \"eth0\" on b: expected one of eth9", "b lacks smbd (samba)");
+                .containsExactly(
+                        "no NIC \"eth0\" on b: expected one of eth9",
+                        "b lacks smbd (samba) (on b, run: sfo plugin list)");
     }
 
     @Test
@@ -158,10 +160,10 @@ class DefinitionRulesTest {
                 .isEmpty();
         GroupDefinition leased = GROUP.withLease(Optional.of(new Lease(5)));
         assertThat(DefinitionRules.flaws(leased, List.of(survey("a", free), lacking)))
-                .containsExactly("b lacks nft");
+                .containsExactly("b lacks nft (on b, run: sfo plugin list)");
         Views.SurveyView both = new Views.SurveyView("b", List.of(free), List.of(lease, host));
         assertThat(DefinitionRules.flaws(leased, List.of(survey("a", free), both)))
-                .containsExactly("b lacks nft", "b lacks ip");
+                .containsExactly("b lacks nft, ip (on b, run: sfo plugin list)");
     }
 
     private static Views.SurveyView survey(String appliance, Views.NicView... nics) {
@@ -282,7 +284,8 @@ class DefinitionRulesTest {
         Views.SurveyView b = new Views.SurveyView("b", List.of(nic), List.of());
         assertThat(DefinitionRules.flaws(GROUP, List.of(a, b))).isEmpty();
         GroupDefinition targets = GROUP.withTargets(List.of(Sample.target("vm", 1)));
-        assertThat(DefinitionRules.flaws(targets, List.of(a, b))).containsExactly("a lacks tgtd: apt-get install tgt");
+        assertThat(DefinitionRules.flaws(targets, List.of(a, b)))
+                .containsExactly("a lacks tgtd (on a, run: apt-get install tgt)");
     }
 
     @Test
@@ -294,22 +297,22 @@ class DefinitionRulesTest {
                 Volume.RESERVATIONS_PLUGIN,
                 Volume.SESSIONS_PLUGIN,
                 Volume.NBD_PLUGIN)) {
-            assertThat(DefinitionRules.uses(GROUP, wantedByFew)).as(wantedByFew).isFalse();
+            assertThat(Prerequisites.uses(GROUP, wantedByFew)).as(wantedByFew).isFalse();
         }
         GroupDefinition subvolumes = GROUP.withVolumes(List.of(Sample.subvolume("home")));
-        assertThat(DefinitionRules.uses(subvolumes, Volume.BTRFS_PLUGIN)).isTrue();
-        assertThat(DefinitionRules.uses(subvolumes, Volume.ZFS_PLUGIN)).isFalse();
+        assertThat(Prerequisites.uses(subvolumes, Volume.BTRFS_PLUGIN)).isTrue();
+        assertThat(Prerequisites.uses(subvolumes, Volume.ZFS_PLUGIN)).isFalse();
         GroupDefinition datasets = GROUP.withVolumes(List.of(Sample.dataset("home")));
-        assertThat(DefinitionRules.uses(datasets, Volume.ZFS_PLUGIN)).isTrue();
-        assertThat(DefinitionRules.uses(datasets, "ImportedPool")).isFalse();
+        assertThat(Prerequisites.uses(datasets, Volume.ZFS_PLUGIN)).isTrue();
+        assertThat(Prerequisites.uses(datasets, "ImportedPool")).isFalse();
         GroupDefinition shared = GROUP.withVolumes(List.of(Sample.shared("disk")));
-        assertThat(DefinitionRules.uses(shared, Volume.RESERVATIONS_PLUGIN)).isTrue();
-        assertThat(DefinitionRules.uses(shared, Volume.SESSIONS_PLUGIN)).isFalse();
-        assertThat(DefinitionRules.uses(GROUP, "ImportedPool")).isFalse();
+        assertThat(Prerequisites.uses(shared, Volume.RESERVATIONS_PLUGIN)).isTrue();
+        assertThat(Prerequisites.uses(shared, Volume.SESSIONS_PLUGIN)).isFalse();
+        assertThat(Prerequisites.uses(GROUP, "ImportedPool")).isFalse();
         Volume pool = Sample.on(Volume.FileSystem.ZFS, Sample.volume("pool"));
         GroupDefinition pools = Sample.with(GROUP.interfaces(), List.of(Sample.volume("tank"), pool), List.of());
-        assertThat(DefinitionRules.uses(pools, "ImportedPool")).isTrue();
-        assertThat(DefinitionRules.uses(pools, "MountedVolume")).isTrue();
+        assertThat(Prerequisites.uses(pools, "ImportedPool")).isTrue();
+        assertThat(Prerequisites.uses(pools, "MountedVolume")).isTrue();
     }
 
     @Test

@@ -76,7 +76,7 @@ class ReasonsTest {
                         AT_NOON,
                         Optional.empty(),
                         List.of("eth0"),
-                        List.of("smbd is missing"),
+                        List.of("smbd"),
                         List.of("/etc/fstab:3: tank"))))
                 .containsExactly(
                         new Reason(
@@ -84,7 +84,7 @@ class ReasonsTest {
                                 Weight.BLOCKS,
                                 "interface fo0 goes on NIC (none named) of c, which is not there; there are eth0",
                                 "sfo group show files"),
-                        new Reason("ADAPTER-LACKS", Weight.BLOCKS, "smbd is missing", "sfo plugin list"),
+                        new Reason("ADAPTER-LACKS", Weight.BLOCKS, "c lacks smbd", "on c, run: sfo plugin list"),
                         new Reason(
                                 "STARTED-AT-BOOT",
                                 Weight.BLOCKS,

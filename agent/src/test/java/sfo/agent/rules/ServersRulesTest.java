@@ -21,10 +21,10 @@ class ServersRulesTest {
     @Test
     void aMemberNeedsWinbindAndKeepsTheVolumeWithItsAccountUntilItLeaves() {
         GroupDefinition member = DefinitionRules.withDomain(BARE, CORP);
-        assertThat(DefinitionRules.uses(member, Domain.PLUGIN)).isTrue();
+        assertThat(Prerequisites.uses(member, Domain.PLUGIN)).isTrue();
         assertThatThrownBy(() -> DefinitionRules.withoutVolume(member, "tank")).hasMessageContaining("machine account");
         GroupDefinition left = DefinitionRules.withoutDomain(member);
-        assertThat(DefinitionRules.uses(left, Domain.PLUGIN)).isFalse();
+        assertThat(Prerequisites.uses(left, Domain.PLUGIN)).isFalse();
         assertThatThrownBy(() -> DefinitionRules.withoutDomain(left)).hasMessageContaining("sfo domain join");
         GroupDefinition empty = DefinitionRules.withoutVolume(left, "tank");
         assertThatThrownBy(() -> DefinitionRules.withDomain(empty, CORP)).hasMessageContaining("sfo cdp create");
@@ -53,9 +53,9 @@ class ServersRulesTest {
     @Test
     void theKernelTakesThePlaceOfAProgramWhileNothingIsServedByEither() {
         GroupDefinition byKernel = DefinitionRules.byKernel(BARE, KernelServer.NFS, true);
-        assertThat(DefinitionRules.uses(byKernel, KernelServer.NFS.plugin())).isTrue();
-        assertThat(DefinitionRules.uses(byKernel, KernelServer.ISCSI.plugin())).isFalse();
-        assertThat(DefinitionRules.uses(byKernel, "NfsServer")).isFalse();
+        assertThat(Prerequisites.uses(byKernel, KernelServer.NFS.plugin())).isTrue();
+        assertThat(Prerequisites.uses(byKernel, KernelServer.ISCSI.plugin())).isFalse();
+        assertThat(Prerequisites.uses(byKernel, "NfsServer")).isFalse();
         GroupDefinition serving = byKernel.withShares(List.of(Sample.nfs("export", 1)));
         assertThat(DefinitionRules.byKernel(serving, KernelServer.NFS, true)).isEqualTo(serving);
         assertThatThrownBy(() -> DefinitionRules.byKernel(serving, KernelServer.NFS, false))

@@ -177,6 +177,6 @@ class VotersTest {
                 .containsExactly("the agent of b is older than these terms: upgrade it first");
         assertThat(DefinitionRules.flawsOfTerms(
                         pair(""), Sample.group().towards(terms("", 5)), List.of(survey("a", false, "b"))))
-                .containsExactly("a lacks nft");
+                .containsExactly("a lacks nft (on a, run: sfo plugin list)");
     }
 }

@@ -24,6 +24,7 @@ import sfo.ops.api.LunFiles;
 import sfo.ops.api.ServiceRuns;
 import sfo.ops.autoservice.VolumeServices;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Tools;
 import sfo.ops.faults.Faults;
 import sfo.ops.fence.FenceAgents;
 import sfo.ops.iscsi.AllocatedFiles;
@@ -207,6 +208,9 @@ public final class LinuxHost implements Host, AutoCloseable {
 
     private Stream<Choice> choices() {
         return Stream.of(
+                new Choice(Volume.EXT4_PLUGIN, "volume", () -> Tools.lacks(Map.of("mkfs.ext4", "e2fsprogs"))),
+                new Choice(Volume.XFS_PLUGIN, "volume", () -> Tools.lacks(Map.of("mkfs.xfs", "xfsprogs"))),
+                new Choice(Volume.BTRFS_TOOLS_PLUGIN, "volume", () -> Tools.lacks(Map.of("mkfs.btrfs", "btrfs-progs"))),
                 new Choice(KernelServer.NFS.plugin(), "share", kernelNfs::lacks),
                 new Choice(Domain.PLUGIN, "share", DomainMember::lacks),
                 new Choice(KernelServer.ISCSI.plugin(), "target", kernelIscsi::lacks));

@@ -41,7 +41,7 @@ public final class AnsweringSharesAdapter implements Adapter<AnsweringShares> {
 
     @Override
     public List<Lack> lacks() {
-        return Tools.lacks(Map.of("nfs-cat", "libnfs-utils", "nsenter", "util-linux"));
+        return Tools.lacks(Map.of("nsenter", "util-linux"));
     }
 
     @Override

@@ -43,10 +43,7 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
                         "umount", "mount",
                         "losetup", "mount",
                         "blkid", "util-linux",
-                        "fsfreeze", "util-linux",
-                        "mkfs.ext4", "e2fsprogs",
-                        "mkfs.xfs", "xfsprogs",
-                        "mkfs.btrfs", "btrfs-progs"),
+                        "fsfreeze", "util-linux"),
                 false);
     }
 

@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Reason;
@@ -160,6 +161,7 @@ public final class Views {
      * @param witness whether its agent only votes
      * @param peers the appliances that its settings name; empty from older agents
      * @param storage what its disks have, if that was asked for; empty from older agents
+     * @param features the names of the {@link Feature}s that its agent supports
      */
     public record SurveyView(
             String appliance,
@@ -167,10 +169,27 @@ public final class Views {
             List<PluginView> plugins,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean witness,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> peers,
-            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<StorageView> storage) {
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<StorageView> storage,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> features) {
         public SurveyView {
+            features = Objects.requireNonNullElse(features, List.of());
             peers = Objects.requireNonNullElse(peers, List.of());
             storage = Objects.requireNonNullElse(storage, List.of());
+        }
+
+        /** The survey of an agent that lists no features. */
+        public SurveyView(
+                String appliance,
+                List<NicView> nics,
+                List<PluginView> plugins,
+                boolean witness,
+                List<String> peers,
+                List<StorageView> storage) {
+            this(appliance, nics, plugins, witness, peers, storage, List.of());
+        }
+
+        public boolean supports(Feature feature) {
+            return features.contains(feature.name());
         }
 
         /** Of one that tells nothing of its disks. */
@@ -180,7 +199,7 @@ public final class Views {
         }
 
         public SurveyView with(List<StorageView> found) {
-            return new SurveyView(appliance, nics, plugins, witness, peers, found);
+            return new SurveyView(appliance, nics, plugins, witness, peers, found, features);
         }
 
         /** Of one that could serve. */

@@ -51,6 +51,12 @@ public record Volume(
     /** What makes our own mirror faster; nobody needs it. */
     public static final String NBD_PLUGIN = "KernelNbd";
 
+    /** The names under which surveys report the tools of each file system. */
+    public static final String EXT4_PLUGIN = "Ext4";
+
+    public static final String XFS_PLUGIN = "Xfs";
+    public static final String BTRFS_TOOLS_PLUGIN = "Btrfs";
+
     public enum FileSystem {
         EXT4,
         XFS,

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
+import sfo.agent.rules.CheckVerdict;
 import sfo.agent.rules.GroupRules;
 import sfo.agent.rules.GroupRules.Standing;
 import sfo.agent.rules.Planner;
@@ -81,17 +82,7 @@ final class FailingOver {
     }
 
     private static Answer checked(Turn t, List<Reason> reasons, Optional<Views.DossierView> dossier) {
-        boolean ready = reasons.stream().noneMatch(r -> r.weight() == Weight.BLOCKS);
-        boolean lossless = reasons.stream().noneMatch(r -> r.weight() == Weight.LOSSY);
-        boolean asWished = reasons.stream()
-                .allMatch(r -> r.weight() != Weight.LOSSY || r.code().equals(ReadinessRules.BY_SNAPSHOTS));
-        return new Answer(
-                ready && asWished ? ExitCode.DONE : ExitCode.REFUSED,
-                (t.holds() ? "as far as its holder " + t.me.self() + " can tell, " : "") + "a failover of group "
-                        + t.me.group() + " would be "
-                        + (ready && lossless ? "carried out" : ready ? "lossy" : "refused"),
-                reasons,
-                Optional.of(new Views.CheckView(t.me.group(), ready, lossless, reasons, dossier)));
+        return CheckVerdict.of(t.me.group(), t.me.self(), t.holds(), reasons, dossier);
     }
 
     static void showPlan(Turn t, String wish, Wish.ShowPlan p) {

@@ -1,0 +1,18 @@
+package sfo.protocol.model;
+
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * A capability added after the first release. Agents list the names of theirs in surveys, so that a change which an older
+ * member cannot carry is refused until that member is upgraded. The names are part of the peer protocol.
+ */
+public enum Feature {
+    /** The agent takes over a group even if tools that the group does not use are missing. */
+    PER_RESOURCE_PREREQUISITES;
+
+    /** The names of all features of this build. */
+    public static List<String> supported() {
+        return Stream.of(values()).map(Feature::name).toList();
+    }
+}
