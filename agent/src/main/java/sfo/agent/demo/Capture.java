@@ -79,6 +79,9 @@ public final class Capture implements AutoCloseable {
 
     /** What was seen coming in from an appliance. */
     public List<String> from(String appliance) {
+        if (!process.isAlive()) {
+            throw new IllegalStateException("tcpdump has exited, so the capture is incomplete");
+        }
         Pattern coming = Pattern.compile("^\\S+ p[01]" + appliance + "\\s+(In|M|B|P)\\b");
         return lines().stream().filter(line -> coming.matcher(line).find()).toList();
     }

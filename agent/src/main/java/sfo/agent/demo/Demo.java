@@ -2,7 +2,6 @@ package sfo.agent.demo;
 
 import java.io.IOException;
 import java.io.PrintStream;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -50,6 +49,14 @@ public final class Demo implements Callable<Integer> {
     @Option(names = "--keep", description = "Leave the folder with settings, logs and volumes in place, and say where.")
     private boolean keep;
 
+    @Option(
+            names = {"-y", "--yes"},
+            description = "Install missing packages without asking. Implied by --mode namespaces.")
+    private boolean yes;
+
+    @Option(names = "--list-packages", description = "List the Debian packages that namespaces mode needs, and exit.")
+    private boolean listPackages;
+
     private final long begin = System.nanoTime();
     private final PrintStream out = System.out;
 
@@ -66,15 +73,19 @@ public final class Demo implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        Optional<String> refusal;
-        try {
-            refusal = choose();
-        } catch (IOException e) {
-            refusal = Optional.of(String.valueOf(e.getMessage()));
+        if (listPackages) {
+            Machine.PACKAGES.forEach(out::println);
+            return 0;
         }
-        if (refusal.isPresent()) {
-            say("can't show this in namespaces: " + refusal.get() + "; try: sfo demo --mode embedded");
-            return ExitCode.REFUSED.code();
+        if (mode != Mode.embedded) {
+            Optional<String> obstacle =
+                    DemoSetup.prepare(new DemoSetup.Local(this::say), yes || mode == Mode.namespaces);
+            if (obstacle.isPresent() && mode == Mode.namespaces) {
+                say("Cannot run in namespaces: " + obstacle.get() + ". Try: sfo demo --mode embedded");
+                return ExitCode.REFUSED.code();
+            }
+            obstacle.ifPresent(why -> say("Running in embedded mode: " + why));
+            mode = obstacle.isPresent() ? Mode.embedded : Mode.namespaces;
         }
         boolean namespaces = mode == Mode.namespaces;
         try {
@@ -86,6 +97,11 @@ public final class Demo implements Callable<Integer> {
             }
             out.println();
             out.print(figures.table());
+            if (!namespaces) {
+                out.println();
+                out.println("Embedded mode simulates the disks, servers and network. For real mirrors, Samba");
+                out.println("and NFS, run as root on Debian: sfo demo --mode namespaces");
+            }
             if (json) {
                 out.println(Json.text(figures));
             }
@@ -94,24 +110,5 @@ public final class Demo implements Callable<Integer> {
             say("FAILED: " + (e instanceof IOException ? e.getMessage() : e));
             return 1;
         }
-    }
-
-    /** Settles the mode, and gets what it needs. @return why it can't be */
-    private Optional<String> choose() throws IOException {
-        if (mode == Mode.embedded) {
-            return Optional.empty();
-        }
-        Optional<String> against = Machine.noNamespaces();
-        if (mode == null) {
-            mode = against.isPresent() ? Mode.embedded : Mode.namespaces;
-            say("mode " + mode + against.map(why -> ": " + why).orElse(": root, on a kernel with namespaces"));
-        }
-        if (mode == Mode.namespaces && against.isEmpty()) {
-            List<String> missing = Machine.missingPackages();
-            if (!missing.isEmpty()) {
-                Machine.install(missing, this::say);
-            }
-        }
-        return mode == Mode.namespaces ? against : Optional.empty();
     }
 }

@@ -1,17 +1,15 @@
 package sfo.agent.demo;
 
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import sfo.agent.boot.Keys;
 import sfo.ops.api.Call;
@@ -45,9 +43,9 @@ public final class EmbeddedLab implements Lab {
         try {
             EmbeddedLab lab = new EmbeddedLab(folder);
             Keys.make(folder.resolve("keys"), APPLIANCES);
-            List<Integer> ports = freePorts(4);
-            AgentFiles.At a = new AgentFiles.At("127.0.0.1", ports.get(0), ports.get(1), "10.78.0.11");
-            AgentFiles.At b = new AgentFiles.At("127.0.0.1", ports.get(2), ports.get(3), "10.78.0.12");
+            String network = loopbackNetwork();
+            AgentFiles.At a = new AgentFiles.At(network + 11, 7800, 7801, "10.78.0.11");
+            AgentFiles.At b = new AgentFiles.At(network + 12, 7800, 7801, "10.78.0.12");
             Optional<Path> world = Optional.of(lab.world.root());
             lab.files("a").write(a, "b", b, folder.resolve("keys"), world);
             lab.files("b").write(b, "a", a, folder.resolve("keys"), world);
@@ -58,22 +56,10 @@ public final class EmbeddedLab implements Lab {
         }
     }
 
-    /** Free a moment ago; all different. */
-    private static List<Integer> freePorts(int count) throws IOException {
-        List<ServerSocket> sockets = new ArrayList<>();
-        try {
-            List<Integer> ports = new ArrayList<>();
-            for (int i = 0; i < count; i++) {
-                ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                sockets.add(socket);
-                ports.add(socket.getLocalPort());
-            }
-            return ports;
-        } finally {
-            for (ServerSocket socket : sockets) {
-                socket.close();
-            }
-        }
+    /** A random prefix {@code 127.x.y.}, so that concurrent labs can use the same fixed ports. */
+    public static String loopbackNetwork() {
+        ThreadLocalRandom random = ThreadLocalRandom.current();
+        return "127." + random.nextInt(2, 255) + "." + random.nextInt(1, 255) + ".";
     }
 
     private AgentFiles files(String appliance) {

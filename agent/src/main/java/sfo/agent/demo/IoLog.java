@@ -51,6 +51,9 @@ public final class IoLog {
 
     /** The longest time between two good I/Os that follow one another, the second of which ended after {@code from}. */
     public synchronized Duration longestGap(long from) {
+        if (good.size() < 2 || firstAfter(from).isEmpty()) {
+            throw new IllegalStateException("no gap can be measured: the client completed too few I/O operations");
+        }
         long longest = 0;
         for (int i = 1; i < good.size(); i++) {
             if (good.get(i) - from > 0) {

@@ -17,7 +17,7 @@ public final class Machine {
     private static final Exec EXEC = new Exec();
 
     /** Debian's names of what agents and clients of such a lab run. */
-    private static final List<String> PACKAGES = List.of(
+    static final List<String> PACKAGES = List.of(
             "iproute2",
             "util-linux",
             "mount",
@@ -45,7 +45,7 @@ public final class Machine {
         try {
             Object uid = Files.getAttribute(Path.of("/proc/self"), "unix:uid");
             if (!uid.equals(0)) {
-                return Optional.of("this needs root, and user " + uid + " runs it");
+                return Optional.of("namespaces need root, and the current user id is " + uid);
             }
             if (!Files.exists(Path.of("/dev/fuse"))) {
                 return Optional.of("there is no /dev/fuse");
@@ -82,7 +82,7 @@ public final class Machine {
                     missing.add(name);
                 }
             } catch (HostException e) {
-                throw new IOException("only Debian's packages are known here: " + e.getMessage(), e);
+                throw new IOException("cannot query Debian packages: " + e.getMessage(), e);
             }
         }
         return missing;
@@ -93,12 +93,12 @@ public final class Machine {
         List<String> argv = new ArrayList<>(List.of(
                 "env", "DEBIAN_FRONTEND=noninteractive", "apt-get", "install", "-y", "--no-install-recommends"));
         argv.addAll(packages);
-        say.accept("missing packages, installed now: " + String.join(" ", argv.subList(2, argv.size())));
+        say.accept("Installing packages: " + String.join(" ", argv.subList(2, argv.size())));
         try {
             EXEC.need(Call.within(Duration.ofMinutes(5)), "apt-get", "update");
             EXEC.need(Call.within(Duration.ofMinutes(15)), argv, "");
         } catch (HostException e) {
-            throw new IOException(e.getMessage() + "; install them by hand, or use --mode embedded", e);
+            throw new IOException("package installation failed: " + e.getMessage(), e);
         }
     }
 }

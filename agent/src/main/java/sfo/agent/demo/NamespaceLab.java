@@ -222,11 +222,25 @@ public final class NamespaceLab implements Lab {
     /** @param environment of the agent, and so of all that it starts */
     public synchronized void startAgent(String appliance, Map<String, String> environment, String... properties)
             throws IOException {
+        start(appliance, agent(appliance, properties), environment);
+    }
+
+    /** Starts the agent of another build, through that build's {@code bin/sfo}. */
+    public synchronized void startAgent(String appliance, Path launcher) throws IOException {
+        String settings = files(appliance).settings().toString();
+        Map<String, String> environment = Map.of(
+                "JAVA_HOME",
+                System.getProperty("java.home"),
+                "SFO_JAVA_OPTS",
+                "-Djava.io.tmpdir=" + files(appliance).temporary());
+        start(appliance, List.of(launcher.toString(), "agent", "--config", settings), environment);
+    }
+
+    private void start(String appliance, List<String> argv, Map<String, String> environment) throws IOException {
         if (agentRuns(appliance)) {
-            throw new IllegalStateException("the agent of " + appliance + " runs already");
+            throw new IllegalStateException("the agent of " + appliance + " is already running");
         }
-        List<String> argv = sandbox(appliance).inside(agent(appliance, properties));
-        agents.put(appliance, Programs.start(argv, environment, log(appliance)));
+        agents.put(appliance, Programs.start(sandbox(appliance).inside(argv), environment, log(appliance)));
     }
 
     /** What starts an appliance's agent, on whatever has its folder. */

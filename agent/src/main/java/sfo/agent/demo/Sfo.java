@@ -131,8 +131,10 @@ public final class Sfo {
             await(appliance, "both agents are up", limit, Sfo::allUp);
         }
         String nic = lab.nic();
-        must(
+        // A member that is still loading classes on a busy machine can miss the deadline, and nothing is changed then.
+        awaitDone(
                 "a",
+                limit,
                 ("group create " + Lab.GROUP + " --member a --member b --home a --nic a=" + nic + " --nic b=" + nic
                                 + " --address " + Lab.ADDRESS + "/24 --gateway 10.77.0.254 -y")
                         .split(" "));
