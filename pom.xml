@@ -26,8 +26,14 @@
     <scala.binary>2.13</scala.binary>
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
+    <archive.phase>package</archive.phase>
     <jvm.native.flags/>
     <argLine/>
+    <!-- Test tiers to run; see agent/docs/testing.md -->
+    <sfo.tiers>quick</sfo.tiers>
+    <maven.build.timestamp.format>yyyyMMdd-HHmmss-SSS</maven.build.timestamp.format>
+    <outcomes.file>outcomes-${maven.build.timestamp}.tsv</outcomes.file>
+    <test.support>${project.basedir}/../it-tests/src/support</test.support>
     <!-- how many classes of tests run at once, where a module says so: more where they wait more than they compute -->
     <junit.lanes>3</junit.lanes>
     <checks>-Xplugin:ErrorProne -XepOpt:NullAway:OnlyNullMarked=true -Xep:NullAway:ERROR -Xep:MissingSummary:OFF -Xep:BadImport:OFF -Xep:StringSplitter:OFF</checks>
@@ -216,6 +222,11 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.assertj</groupId>
       <artifactId>assertj-core</artifactId>
       <scope>test</scope>
@@ -271,6 +282,17 @@
               </path>
             </annotationProcessorPaths>
           </configuration>
+          <executions>
+            <execution>
+              <id>default-testCompile</id>
+              <configuration>
+                <compileSourceRoots>
+                  <root>${project.basedir}/src/test/java</root>
+                  <root>${test.support}/java</root>
+                </compileSourceRoots>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -279,6 +301,11 @@
           <configuration>
             <argLine>@{argLine} ${jvm.native.flags} -XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
             <trimStackTrace>false</trimStackTrace>
+            <additionalClasspathElements>${test.support}/resources</additionalClasspathElements>
+            <systemPropertyVariables>
+              <sfo.tiers>${sfo.tiers}</sfo.tiers>
+              <sfo.outcomes>${project.build.directory}/${outcomes.file}</sfo.outcomes>
+            </systemPropertyVariables>
             <!-- as an agent has it: Java names files by it -->
             <environmentVariables>
               <LC_ALL>C.UTF-8</LC_ALL>
@@ -292,6 +319,11 @@
           <configuration>
             <argLine>@{argLine} ${jvm.native.flags} -XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
             <trimStackTrace>false</trimStackTrace>
+            <additionalClasspathElements>${test.support}/resources</additionalClasspathElements>
+            <systemPropertyVariables>
+              <sfo.tiers>${sfo.tiers}</sfo.tiers>
+              <sfo.outcomes>${project.build.directory}/${outcomes.file}</sfo.outcomes>
+            </systemPropertyVariables>
             <!-- as an agent has it: Java names files by it -->
             <environmentVariables>
               <LC_ALL>C.UTF-8</LC_ALL>
@@ -372,6 +404,9 @@
         <version>3.11.0</version>
         <configuration>
           <java>
+            <includes>
+              <include>src/*/java/**/*.java</include>
+            </includes>
             <palantirJavaFormat>
               <version>2.103.0</version>
             </palantirJavaFormat>
@@ -392,6 +427,48 @@
   </build>
 
   <profiles>
+    <!-- Adds the tests that need root and real daemons -->
+    <profile>
+      <id>host</id>
+      <properties>
+        <sfo.tiers>quick,host</sfo.tiers>
+      </properties>
+    </profile>
+    <!-- Adds the long tests, and in it-tests the scenarios on virtual machines -->
+    <profile>
+      <id>full</id>
+      <properties>
+        <sfo.tiers>quick,host,long</sfo.tiers>
+      </properties>
+    </profile>
+    <!-- Builds without downloading or running the static checks, and without the class-data archive -->
+    <profile>
+      <id>unchecked</id>
+      <properties>
+        <checks>-proc:none</checks>
+        <archive.phase>none</archive.phase>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <annotationProcessorPaths combine.self="override"/>
+            </configuration>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>format</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <id>native-access</id>
       <activation>

@@ -152,7 +152,7 @@
         <executions>
           <execution>
             <id>archive-of-classes</id>
-            <phase>package</phase>
+            <phase>${archive.phase}</phase>
             <goals>
               <goal>exec</goal>
             </goals>

@@ -11,6 +11,14 @@
   <artifactId>it-tests</artifactId>
   <name>harness, scenarios, benchmark: agents as processes, hosts in namespaces</name>
 
+  <properties>
+    <!-- Defaults for the arguments of test-summary; the command line overrides them -->
+    <test/>
+    <it.test/>
+    <maven.test.skip>false</maven.test.skip>
+    <skipTests>${maven.test.skip}</skipTests>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>sfo</groupId>
@@ -19,12 +27,6 @@
     <dependency>
       <groupId>com.tngtech.archunit</groupId>
       <artifactId>archunit-junit5</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <!-- tells what was run, for the page of invariants; part of JUnit -->
-    <dependency>
-      <groupId>org.junit.platform</groupId>
-      <artifactId>junit-platform-launcher</artifactId>
       <scope>test</scope>
     </dependency>
     <!-- runs tests on whole machines; part of JUnit -->
@@ -81,6 +83,57 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <configuration>
+          <skip>${skipTests}</skip>
+          <workingDirectory>${project.basedir}/..</workingDirectory>
+        </configuration>
+        <executions>
+          <execution>
+            <id>test-summary</id>
+            <phase>verify</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>${project.basedir}/bin/test-summary</executable>
+              <arguments>
+                <argument>${outcomes.file}</argument>
+                <argument>${sfo.tiers}</argument>
+                <argument>${test}${it.test}</argument>
+              </arguments>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>full</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>virtual-machines</id>
+                <phase>verify</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>${project.basedir}/bin/vm-slices</executable>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

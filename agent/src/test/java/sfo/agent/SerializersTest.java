@@ -55,6 +55,7 @@ class SerializersTest {
         int id = serialization.findSerializerFor(value).identifier();
         String manifest = Serializers.manifestFor(serialization.findSerializerFor(value), value);
 
+        assertThat(manifest).as("the form that ReleasedInterfaceTest pins").isEqualTo(type.getName());
         assertThat(serialization.deserialize(bytes, id, manifest).get()).isEqualTo(value);
         assertThat(serialization.findSerializerFor(value).getClass().getSimpleName())
                 .isEqualTo(

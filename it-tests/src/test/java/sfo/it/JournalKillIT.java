@@ -20,6 +20,7 @@ import sfo.it.harness.JournalWriter;
 import sfo.it.harness.Labs;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
+import sfo.testing.HostTest;
 
 /** What was written ahead is there, whatever its writer dies of. */
 @Tag("I3")
@@ -50,6 +51,7 @@ class JournalKillIT {
     }
 
     @Test
+    @HostTest
     void soDoesOneThatLosesItsPowerOnADiskThatForgetsWhatWasNotFlushed() throws Exception {
         Labs.assumePossible("nbdkit", "nbdfuse");
         try (NamespaceLab lab = NamespaceLab.make(false)) {

@@ -14,8 +14,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import sfo.it.harness.AgentProcess;
 import sfo.it.harness.Site;
-import sfo.it.harness.WhenAskedFor;
 import sfo.protocol.peer.Hello;
+import sfo.testing.LongTest;
 
 @Timeout(240)
 class MembershipIT {
@@ -39,6 +39,7 @@ class MembershipIT {
     }
 
     @Test
+    @LongTest
     void threeThatStartAtOnceEndUpInOneCluster() {
         try (Site site = new Site(folder, "a", "b", "c")) {
             List<AgentProcess> all = List.of(site.start("c"), site.start("a"), site.start("b"));
@@ -48,6 +49,7 @@ class MembershipIT {
     }
 
     @Test
+    @LongTest
     void islandsMergeWhenTheyMeetButNotWhileASagaIsOpenOnTheYoungerOne() {
         try (Site site = new Site(folder, "a", "b")) {
             AgentProcess a = site.start("a");
@@ -73,7 +75,7 @@ class MembershipIT {
     }
 
     @Test
-    @WhenAskedFor
+    @LongTest
     void oneThatWasDownedWhileItWasFrozenComesBackByItself() {
         try (Site site = new Site(folder, "a", "b")) {
             AgentProcess a = site.start("a");
@@ -100,7 +102,7 @@ class MembershipIT {
     }
 
     @Test
-    @WhenAskedFor
+    @LongTest
     void oneThatIsDownedWhenItIsMissedComesBackByItselfWhenItsOperationHasEnded() {
         try (Site site = new Site(folder, "a", "b")) {
             AgentProcess a = site.start("a");
@@ -128,7 +130,7 @@ class MembershipIT {
     }
 
     @Test
-    @WhenAskedFor
+    @LongTest
     void oneThatWasFrozenAndNotDownedIsReachableAgainWithoutARestart() {
         try (Site site = new Site(folder, "a", "b")) {
             AgentProcess a = site.start("a");
@@ -145,6 +147,7 @@ class MembershipIT {
     }
 
     @Test
+    @LongTest
     void aRestartedAgentReplacesItsOldIncarnation() {
         try (Site site = new Site(folder, "a", "b")) {
             AgentProcess a = site.start("a");
@@ -166,6 +169,7 @@ class MembershipIT {
     }
 
     @Test
+    @LongTest
     void anActorSystemIsRestartedWithinTheJvm() {
         try (Site site = new Site(folder, "a", "b")) {
             AgentProcess a = site.start("a");
@@ -183,7 +187,7 @@ class MembershipIT {
 
     /** Akka alone waits for the connections to the frozen one, as long as TCP does. */
     @Test
-    @WhenAskedFor
+    @LongTest
     void anActorSystemIsRestartedWhileThePeerIsFrozen() {
         try (Site site = new Site(folder, "a", "b")) {
             AgentProcess a = site.start("a");
@@ -202,7 +206,7 @@ class MembershipIT {
 
     /** An unreachable member keeps others from joining; what agents say to one another must not depend on that. */
     @Test
-    @WhenAskedFor
+    @LongTest
     void oneThatADeadMemberKeepsFromJoiningIsHeardAllTheSameAndJoinsWhenThatIsDowned() {
         try (Site site = new Site(folder, "a", "b", "c")) {
             AgentProcess a = site.start("a");

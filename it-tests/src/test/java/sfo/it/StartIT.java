@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import sfo.it.harness.AgentProcess;
 import sfo.it.harness.Site;
-import sfo.it.harness.WhenAskedFor;
+import sfo.testing.LongTest;
 
 @Timeout(240)
 class StartIT {
@@ -36,7 +36,7 @@ class StartIT {
     }
 
     @Test
-    @WhenAskedFor
+    @LongTest
     void toldToEndWhileThePeerIsDeadItStillEnds() {
         try (Site site = new Site(folder, "a", "b")) {
             AgentProcess a = site.start("a");

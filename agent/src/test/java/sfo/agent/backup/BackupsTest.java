@@ -5,11 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import akka.actor.testkit.typed.javadsl.TestProbe;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,6 +27,7 @@ import sfo.config.load.Settings;
 import sfo.protocol.control.Views.BackupView;
 import sfo.protocol.model.BackupRef;
 import sfo.protocol.model.Inventory;
+import sfo.testing.Ports;
 
 /** I8 only good backups, between two appliances: what is made on one is verified and on disk at the other. */
 @Execution(ExecutionMode.CONCURRENT)
@@ -61,13 +61,9 @@ class BackupsTest {
 
     @BeforeEach
     void ports() throws Exception {
-        try (ServerSocket first = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                ServerSocket second = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                ServerSocket third = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            portOfA = first.getLocalPort();
-            portOfB = second.getLocalPort();
-            portOfC = third.getLocalPort();
-        }
+        portOfA = Ports.reserve();
+        portOfB = Ports.reserve();
+        portOfC = Ports.reserve();
         wireToB = new Relay(portOfB);
     }
 
@@ -86,6 +82,7 @@ class BackupsTest {
         TestProbe<Backups.NewestGood> checks = b().kit().createTestProbe();
         b().backups.tell(new Backups.Watch(checks.ref()));
 
+        Instant beforeChange = Instant.now();
         a().has(inventory(1));
         Backups.NewestGood told = checks.receiveMessage(SOON);
         assertThat(told.appliance()).isEqualTo("a");
@@ -98,7 +95,7 @@ class BackupsTest {
         Backups.Found found = b().ask(r -> new Backups.NewestFor("a", "media", r));
         assertThat(found.inventory()).contains(inventory(2));
         assertThat(found.reasons()).isEmpty();
-        assertThat(found.age().orElseThrow()).isLessThan(SOON);
+        assertThat(found.age().orElseThrow()).isBetween(Duration.ZERO, Duration.between(beforeChange, Instant.now()));
         await().atMost(SOON)
                 .untilAsserted(() -> assertThat(list(a())).anySatisfy(v -> {
                     assertThat(v.keptBy()).isEqualTo("b");

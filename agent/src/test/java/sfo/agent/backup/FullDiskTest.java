@@ -15,9 +15,11 @@ import org.junit.jupiter.api.io.TempDir;
 import sfo.agent.SmallDisk;
 import sfo.protocol.model.BackupRef;
 import sfo.protocol.model.Inventory;
+import sfo.testing.HostTest;
 
 /** I8 on a disk that is full: a file system of 256 KiB, which only root can mount. */
 @Timeout(30)
+@HostTest
 class FullDiskTest {
     @TempDir
     Path dir;

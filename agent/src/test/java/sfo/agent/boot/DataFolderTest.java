@@ -10,6 +10,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import sfo.agent.SmallDisk;
+import sfo.testing.HostTest;
 
 class DataFolderTest {
     @TempDir
@@ -31,6 +32,7 @@ class DataFolderTest {
     }
 
     @Test
+    @HostTest
     void keepsAReserveThatIsFreedWhenTheDiskIsFullAlsoByTheNextStart() throws Exception {
         try (SmallDisk disk = SmallDisk.in(folder, "size=16m")) {
             Path small = disk.path();
@@ -54,6 +56,7 @@ class DataFolderTest {
 
     /** The journal is mapped into memory: where it finds no room, the process ends. */
     @Test
+    @HostTest
     void fullToTheLastByteItStoresNothingAndStartsNothing() throws Exception {
         try (SmallDisk disk = SmallDisk.in(folder, "size=16m")) {
             Path small = disk.path();
@@ -87,6 +90,7 @@ class DataFolderTest {
     }
 
     @Test
+    @HostTest
     void keepsFilesInReserveForWhenNoneCanBeMade() throws Exception {
         try (SmallDisk disk = SmallDisk.in(folder, "size=16m,nr_inodes=100")) {
             Path small = disk.path();

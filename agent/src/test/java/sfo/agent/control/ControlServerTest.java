@@ -365,7 +365,7 @@ class ControlServerTest {
         Process failover = client("failover", "g1");
         try {
             await().atMost(20, TimeUnit.SECONDS).until(() -> agent.asked.size() == 1);
-            assertThat(new ProcessBuilder("kill", "-INT", String.valueOf(failover.pid()))
+            assertThat(new ProcessBuilder("sh", "-c", "kill -INT " + failover.pid())
                             .start()
                             .waitFor(10, TimeUnit.SECONDS))
                     .isTrue();

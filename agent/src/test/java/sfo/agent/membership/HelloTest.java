@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.http.HttpTimeoutException;
 import java.nio.file.Path;
@@ -30,6 +29,7 @@ import sfo.agent.boot.Tls;
 import sfo.config.load.Settings;
 import sfo.protocol.model.Claim;
 import sfo.protocol.peer.Hello;
+import sfo.testing.Ports;
 
 @Timeout(60)
 class HelloTest {
@@ -48,9 +48,7 @@ class HelloTest {
 
     @BeforeEach
     void start() throws IOException {
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
-        }
+        port = Ports.reserve();
         server = Optional.of(HelloServer.start("127.0.0.1", port, Tls.context(TestKeys.of("b")), () -> HELLO));
     }
 

@@ -94,6 +94,10 @@ public final class Bench implements Callable<Integer> {
 
     @Override
     public Integer call() throws InterruptedException {
+        if (runs < 1) {
+            System.err.println("bench: --runs " + runs + ": expected 1 or more");
+            return 2;
+        }
         try {
             measure();
             return 0;

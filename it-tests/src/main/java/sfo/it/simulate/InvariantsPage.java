@@ -46,7 +46,7 @@ final class InvariantsPage {
                 # Invariants under random schedules and real faults
 
                 Written by `it-tests/bin/simulate --seed %1$d --seeds %2$d --page it-tests/docs/invariants.md`, after
-                `./mvnw verify -Dsfo.long=true -Dsfo.crash.all=true` or parts of it, as root; nothing here is typed by hand. After a
+                `./mvnw verify -Pfull -Dsfo.crash.all=true` or parts of it, as root; nothing here is typed by hand. After a
                 change of the decisions it is to be written again: `SimulationTest` fails where a seed no longer finds what it says.
 
                 A schedule: 2 to 7 appliances; one group, or, in five of twenty schedules, two or three, each with members, a home
@@ -81,7 +81,7 @@ final class InvariantsPage {
         page.append("""
 
                 The real ones, to be played again by `./mvnw verify -pl it-tests -am -Dtest=NONE -Dit.test=TEST
-                -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false -Dsfo.long=true`:
+                -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false`:
 
                 | test | invariants | stories | with faults, at least | violations |
                 | --- | --- | --- | --- | --- |

@@ -46,6 +46,10 @@ public final class Simulate implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        if (seeds < 1) {
+            System.err.println("simulate: --seeds " + seeds + ": expected 1 or more");
+            return 2;
+        }
         Core core = broken.map(way -> way.core).orElseGet(Core::new);
         if (seeds == 1) {
             Simulation.Result only = Simulation.run(core, seed);

@@ -164,7 +164,7 @@ public final class AgentProcess {
     }
 
     private void signal(String signal) {
-        List<String> words = Arrays.asList("kill", "-" + signal, String.valueOf(process.pid()));
+        List<String> words = Arrays.asList("sh", "-c", "kill -" + signal + " " + process.pid());
         try {
             assertThat(new ProcessBuilder(words).inheritIO().start().waitFor(10, TimeUnit.SECONDS))
                     .isTrue();

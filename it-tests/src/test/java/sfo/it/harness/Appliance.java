@@ -34,6 +34,7 @@ public final class Appliance {
     private final List<Cable> cables;
     private Optional<Process> agent = Optional.empty();
     private boolean holdable;
+    private String classPath = Programs.classPath();
 
     /** @param bound the address that its actor system listens on, behind a cable */
     Appliance(String name, Path home, String bound, List<Cable> cables) {
@@ -94,6 +95,11 @@ public final class Appliance {
         start(Tethered.class, List.of("--config", settings().toString()), properties);
     }
 
+    /** From now on, starts its agents from the build in another checkout. */
+    public void useBuild(Path checkout) {
+        classPath = checkout.resolve("agent/target/*") + File.pathSeparator + checkout.resolve("agent/target/lib/*");
+    }
+
     /** Starts a {@link TestAgent} in its place: one that knows messages that the product does not. */
     public void startTestAgent() {
         start(TestAgent.class, List.of(settings().toString()));
@@ -118,8 +124,8 @@ public final class Appliance {
         words.addAll(List.of(
                 "-cp",
                 main == Tethered.class && !holdable
-                        ? Programs.classPath()
-                        : Programs.classPath() + File.pathSeparator + System.getProperty("java.class.path"),
+                        ? classPath
+                        : classPath + File.pathSeparator + System.getProperty("java.class.path"),
                 main.getName()));
         words.addAll(of);
         try {
@@ -254,7 +260,7 @@ public final class Appliance {
 
     private void signal(String signal) {
         try {
-            Process kill = new ProcessBuilder("kill", "-" + signal, String.valueOf(pid())).start();
+            Process kill = new ProcessBuilder("sh", "-c", "kill -" + signal + " " + pid()).start();
             assertThat(kill.waitFor(10, TimeUnit.SECONDS) && kill.exitValue() == 0)
                     .isTrue();
         } catch (IOException e) {

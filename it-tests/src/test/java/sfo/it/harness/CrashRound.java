@@ -50,7 +50,12 @@ public record CrashRound(
      */
     public static <T> Stream<T> asked(List<T> all, int sample) {
         int rounds = Integer.getInteger("sfo.crash.rounds", Boolean.getBoolean("sfo.crash.all") ? all.size() : sample);
-        return all.stream().skip(Integer.getInteger("sfo.crash.from", 0)).limit(rounds);
+        int from = Integer.getInteger("sfo.crash.from", 0);
+        if (rounds < 1 || from >= all.size()) {
+            throw new IllegalArgumentException(
+                    "no round selected: " + rounds + " rounds after the first " + from + " of " + all.size());
+        }
+        return all.stream().skip(from).limit(rounds);
     }
 
     /**

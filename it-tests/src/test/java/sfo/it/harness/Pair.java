@@ -13,12 +13,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
-import sfo.agent.boot.Keys;
+import sfo.agent.demo.EmbeddedLab;
 import sfo.ops.embedded.EmbeddedClient;
 import sfo.ops.embedded.World;
 import sfo.protocol.model.Share;
@@ -34,12 +33,6 @@ public final class Pair implements AutoCloseable {
     private static final int PORT = 7800;
     private static final int HELLO = 7801;
     private static final int RELAYED_HELLO = 7802;
-    /** 127.x.y.n: several pairs, also of other processes, at the same time. */
-    private static String network() {
-        return "127." + ThreadLocalRandom.current().nextInt(2, 255) + "."
-                + ThreadLocalRandom.current().nextInt(1, 255) + ".";
-    }
-
     public final Appliance a;
     public final Appliance b;
     /** In the order of their names. */
@@ -82,8 +75,8 @@ public final class Pair implements AutoCloseable {
     /** @param names {@code a}, {@code b} and so on */
     public static Pair off(Path folder, String... names) {
         try {
-            Keys.make(folder.resolve("keys"), List.of(names));
-            String network = network();
+            CachedKeys.write(folder.resolve("keys"), List.of(names));
+            String network = EmbeddedLab.loopbackNetwork();
             Pair pair = new Pair(
                     Stream.of(names)
                             .map(name -> appliance(folder, network, name))

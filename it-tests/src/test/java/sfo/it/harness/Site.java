@@ -6,11 +6,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
-import sfo.agent.boot.Keys;
 import sfo.agent.boot.Tls;
+import sfo.agent.demo.EmbeddedLab;
 import sfo.agent.membership.HelloClient;
 import sfo.config.load.Settings;
 import sfo.config.load.SettingsFile;
@@ -21,17 +20,14 @@ public final class Site implements AutoCloseable {
 
     private final Path folder;
     private final List<String> names;
-    /** 127.x.y.n: several sites, also of other processes, at the same time. */
-    private final String network = "127." + ThreadLocalRandom.current().nextInt(2, 255) + "."
-            + ThreadLocalRandom.current().nextInt(1, 255) + ".";
-
+    private final String network = EmbeddedLab.loopbackNetwork();
     private final HelloClient client;
     private final List<AgentProcess> started = new ArrayList<>();
 
     public Site(Path folder, String... names) {
         this.folder = folder;
         this.names = List.of(names);
-        Keys.make(folder.resolve("keys"), this.names);
+        CachedKeys.write(folder.resolve("keys"), this.names);
         this.names.forEach(this::writeSettings);
         client = new HelloClient(tls());
     }

@@ -1,5 +1,7 @@
 package sfo.it.harness;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
@@ -73,6 +75,7 @@ public final class Speakers {
                 turns.add(speaker);
             }
         }
+        assertThat(turns).as("appliances captured using the failover address").isNotEmpty();
         return turns;
     }
 

@@ -1,5 +1,7 @@
 package sfo.it.harness;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
 import java.util.List;
 import java.util.NavigableSet;
@@ -51,17 +53,28 @@ public final class WireWatch implements AutoCloseable {
 
     /** Everyone who ever answered. */
     public NavigableSet<String> everHeld() {
+        requireSamples();
         return held;
     }
 
     /** How many answered at once, at worst. */
     public long worst() {
-        return looks.get() == 0 ? -1 : worst.get();
+        requireSamples();
+        return worst.get();
     }
 
     /** How often nobody answered. */
     public long gaps() {
-        return looks.get() == 0 ? -1 : gaps.get();
+        requireSamples();
+        return gaps.get();
+    }
+
+    /** Without samples, any upper bound would hold. */
+    private void requireSamples() {
+        assertThat(looks.get()).as("samples of the failover address").isPositive();
+        assertThat(closed || thread.isAlive())
+                .as("the sampling thread is running")
+                .isTrue();
     }
 
     @Override

@@ -29,14 +29,17 @@ import sfo.agent.demo.Lab;
 import sfo.agent.demo.NamespaceLab;
 import sfo.agent.demo.Sfo;
 import sfo.it.harness.Labs;
-import sfo.it.harness.WhenAskedFor;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
 import sfo.protocol.json.Json;
+import sfo.testing.HostTest;
+import sfo.testing.LongTest;
 
 /** Auto-services on a mirrored btrfs: made, run, cut off by a failover, gone on with at the survivor, given back. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(600)
+@HostTest
+@LongTest
 class AutoIT {
     private static final Duration LIMIT = Duration.ofSeconds(90);
     private static final String VOLUME = "/srv/sfo/demo/tank";
@@ -170,7 +173,6 @@ class AutoIT {
     }
 
     @Test
-    @WhenAskedFor
     void whateverEndsInTheMidstOfARunLosesNothingAndItIsSaid() throws Exception {
         Path vault = Files.createDirectories(archive.resolve("vault"));
         Path moved = Files.createDirectories(archive.resolve("moved"));
@@ -253,7 +255,6 @@ class AutoIT {
 
     /** The other appliance is where many will copy to; when it takes over, the copy is its own. */
     @Test
-    @WhenAskedFor
     void copiesBySshGoOnFromTheLastSnapshotOnBothSidesWhoeverHoldsTheGroup() throws Exception {
         assumeThat(Exec.find("sshd")).as("sshd").isPresent();
         Path ssh = Files.createDirectories(lab.folder().resolve("ssh"));

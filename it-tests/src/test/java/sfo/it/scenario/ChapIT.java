@@ -10,13 +10,13 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import sfo.agent.demo.Lab;
 import sfo.it.harness.Labs;
-import sfo.it.harness.WhenAskedFor;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.IscsiTarget;
+import sfo.testing.LongTest;
 
 /** A disk that asks its initiators for a secret, which nobody tells the survivor: it finds it on the volume. */
-@WhenAskedFor
+@LongTest
 class ChapIT extends LabStories {
     private static final String SECRET = "hunter-two-and-more";
 

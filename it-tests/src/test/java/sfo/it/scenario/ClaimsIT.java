@@ -12,14 +12,14 @@ import org.junit.jupiter.api.io.TempDir;
 import sfo.it.harness.Appliance;
 import sfo.it.harness.Pair;
 import sfo.it.harness.Reply;
-import sfo.it.harness.WhenAskedFor;
 import sfo.it.harness.WireWatch;
+import sfo.testing.LongTest;
 
 /** I1, I7 where some know less of the claims than others, or two operators made one each. */
 @Tag("I1")
 @Tag("I7")
 @Timeout(400)
-@WhenAskedFor
+@LongTest
 class ClaimsIT {
     private static JsonNode claim(Pair all, Appliance one) {
         return all.group(one).path("claim");

@@ -23,9 +23,10 @@ import sfo.it.harness.Hold;
 import sfo.it.harness.Pair;
 import sfo.it.harness.Reply;
 import sfo.it.harness.WallClock;
-import sfo.it.harness.WhenAskedFor;
 import sfo.it.harness.WireWatch;
 import sfo.protocol.peer.GroupMessage;
+import sfo.testing.HostTest;
+import sfo.testing.LongTest;
 
 /** I1, I4, I7 where wall clocks are an hour off, or jump: leases and permits never look at them. */
 @Tag("I1")
@@ -33,7 +34,8 @@ import sfo.protocol.peer.GroupMessage;
 @Tag("I7")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(300)
-@WhenAskedFor
+@LongTest
+@HostTest
 class ClockIT {
     private static final Duration LEASE = Duration.ofSeconds(5);
 

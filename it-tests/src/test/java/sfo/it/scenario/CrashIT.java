@@ -23,7 +23,7 @@ import sfo.it.harness.Pair;
 import sfo.it.harness.Pairs;
 import sfo.it.harness.Reply;
 import sfo.it.harness.Tree;
-import sfo.it.harness.WhenAskedFor;
+import sfo.testing.LongTest;
 
 /**
  * An agent is killed, or its appliance loses its power, at a point of a failover and once more as it recovers, at a point of
@@ -36,9 +36,7 @@ import sfo.it.harness.WhenAskedFor;
 @Tag("I4")
 @Timeout(1800)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@WhenAskedFor
 class CrashIT {
-    private static final int ROUNDS = 2;
 
     private Pairs pairs;
 
@@ -62,11 +60,21 @@ class CrashIT {
     }
 
     @TestFactory
+    Stream<DynamicTest> oneSampledRoundIsDoneOrUndone() {
+        return rounds(1);
+    }
+
+    @TestFactory
+    @LongTest
     @Execution(ExecutionMode.CONCURRENT)
     Stream<DynamicTest> killedAnywhereItIsDoneOrUndone() {
+        return rounds(2);
+    }
+
+    private Stream<DynamicTest> rounds(int sample) {
         List<JsonNode> steps = new ArrayList<>();
         pairs.play(pair -> steps.addAll(pair.steps(pair.b)));
-        return CrashRound.tests(steps, ROUNDS, round -> pairs.play(pair -> play(pair, round)));
+        return CrashRound.tests(steps, sample, round -> pairs.play(pair -> play(pair, round)));
     }
 
     private static void play(Pair pair, CrashRound round) {

@@ -81,9 +81,7 @@ final class DemoProcess implements AutoCloseable {
 
     /** Ctrl-C, as a terminal does it but for the group. */
     void interrupt() throws IOException, InterruptedException {
-        new ProcessBuilder("kill", "-INT", String.valueOf(process.pid()))
-                .start()
-                .waitFor();
+        new ProcessBuilder("sh", "-c", "kill -INT " + process.pid()).start().waitFor();
     }
 
     void kill() {

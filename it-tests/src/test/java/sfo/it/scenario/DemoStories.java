@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import sfo.it.harness.WhenAskedFor;
+import sfo.testing.LongTest;
 
 /** What the demo promises, in either mode. */
 abstract class DemoStories {
@@ -40,7 +40,7 @@ abstract class DemoStories {
     }
 
     @Test
-    @WhenAskedFor
+    @LongTest
     void twoDemosAtOnceBothGoWellAndLeaveNothing() throws Exception {
         try (DemoProcess one = start("one");
                 DemoProcess other = start("other")) {

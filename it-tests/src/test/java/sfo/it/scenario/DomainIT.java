@@ -21,8 +21,10 @@ import sfo.it.harness.Labs;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.testing.LongTest;
 
 /** A group in an Active Directory, whose controller is Samba's own on the clients' machine. No appliance is a member itself. */
+@LongTest
 class DomainIT extends LabStories {
     private static final String ADMIN = "Hunter-two-and-3";
     private static final String ALICE = "Alice-has-1-too";

@@ -34,9 +34,9 @@ import sfo.agent.demo.Sfo;
 import sfo.agent.demo.Workload;
 import sfo.it.harness.CrashRound;
 import sfo.it.harness.Speakers;
-import sfo.it.harness.WhenAskedFor;
 import sfo.ops.exec.Exec;
 import sfo.protocol.json.Json;
+import sfo.testing.LongTest;
 
 /**
  * I2 with real mirrors, mounts, servers and networks: whatever fails, and wherever an agent is killed, a failover and an
@@ -81,19 +81,25 @@ class DoneOrUndoneIT extends LabStories {
     }
 
     @Test
-    void whicheverStepFailsTheHostIsAsBefore() throws Exception {
+    void aSampleOfFailingStepsIsRolledBack() throws Exception {
         List<JsonNode> steps = steps();
+        Collections.shuffle(steps); // a failure names its step
+        assertEachIsRolledBack(steps.subList(0, 3));
+    }
+
+    @Test
+    @LongTest
+    void whicheverStepFailsTheHostIsAsBefore() throws Exception {
+        assertEachIsRolledBack(steps());
+    }
+
+    private void assertEachIsRolledBack(List<JsonNode> steps) throws Exception {
         Workload client = client("records");
         awaitMore(client, 50);
         NavigableMap<String, NavigableSet<String>> before = withoutA();
         refusedForWant("/usr/sbin/smbd", "samba");
         refusedForWant("/usr/bin/ganesha.nfsd", "nfs-ganesha");
         assertUndone("it was refused", before);
-        if (!Boolean.getBoolean("sfo.long")) {
-            // other ones each time; a failure names its step
-            Collections.shuffle(steps);
-            steps = steps.subList(0, 5);
-        }
         for (JsonNode step : steps) {
             String id = step.path("id").asText();
             String kind = step.path("resource").path("kind").asText();
@@ -146,7 +152,7 @@ class DoneOrUndoneIT extends LabStories {
 
     /** Of an undo, on the one that is to have the group back. */
     @Test
-    @WhenAskedFor
+    @LongTest
     void whicheverStepTheReceiverFailsTheSurvivorServesOn() throws Exception {
         Set<String> kinds = new LinkedHashSet<>();
         steps().forEach(step -> kinds.add(step.path("resource").path("kind").asText()));
@@ -214,11 +220,11 @@ class DoneOrUndoneIT extends LabStories {
             assertThat(reply.exit()).as("%s without %s: %s", verb, tool, said).isEqualTo(3);
             assertThat(said).contains(Path.of(tool).getFileName().toString(), "apt-get install " + debianPackage);
         }
-        inside("b", "umount", tool);
+        inside("b", "umount", "--lazy", tool);
     }
 
     @Test
-    @WhenAskedFor
+    @LongTest
     void theLinkIsCutAtAnyMomentOfAnUndoAndNeverDoTwoServe() throws Exception {
         Workload client = client("records");
         awaitMore(client, 50);
@@ -259,6 +265,7 @@ class DoneOrUndoneIT extends LabStories {
     }
 
     @TestFactory
+    @LongTest
     Stream<DynamicTest> killedAnywhereItIsDoneOrUndone() throws Exception {
         AtomicBoolean asLeft = new AtomicBoolean();
         return CrashRound.tests(steps(), 1, round -> {

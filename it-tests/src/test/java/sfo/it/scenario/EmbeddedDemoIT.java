@@ -1,10 +1,10 @@
 package sfo.it.scenario;
 
 import org.junit.jupiter.api.Test;
-import sfo.it.harness.WhenAskedFor;
+import sfo.testing.LongTest;
 
 /** Beside {@link NamespaceDemoIT}, which tries the same demo where more can be left behind. */
-@WhenAskedFor
+@LongTest
 class EmbeddedDemoIT extends DemoStories {
     EmbeddedDemoIT() {
         super("embedded");

@@ -15,13 +15,13 @@ import sfo.agent.demo.HostDump;
 import sfo.agent.demo.Lab;
 import sfo.agent.demo.Workload;
 import sfo.it.harness.Labs;
-import sfo.it.harness.WhenAskedFor;
 import sfo.ops.api.Call;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.IscsiTarget;
+import sfo.testing.LongTest;
 
 /** Three file systems, forty shares, four disks and every auto-service, in one group: taken over, changed there, and given back. */
-@WhenAskedFor
+@LongTest
 class EverythingIT extends LabStories {
     private static final String SERVED = "/srv/sfo/demo/";
     private static final List<String> SERVICES = List.of("nightly", "images", "weekly", "offsite", "cold");

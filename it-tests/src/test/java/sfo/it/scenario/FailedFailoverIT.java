@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import sfo.it.harness.Pair;
 import sfo.it.harness.Reply;
 import sfo.it.harness.Tree;
-import sfo.it.harness.WhenAskedFor;
+import sfo.testing.LongTest;
 
 /** I2: whichever step of a failover fails, the survivor is as before, and the next failover finds it so. */
 @Tag("I2")
@@ -22,7 +22,7 @@ class FailedFailoverIT extends PairStories {
 
     /** Beside {@link DoneOrUndoneIT}, where the same steps fail on real hosts. */
     @Test
-    @WhenAskedFor
+    @LongTest
     void whicheverStepFailsEverythingIsUndone() {
         List<JsonNode> steps = pair.steps(pair.b);
         assertThat(steps).hasSizeGreaterThan(5);
@@ -77,6 +77,7 @@ class FailedFailoverIT extends PairStories {
 
     /** Nothing is guessed: each item that could not be undone is named, and all else is undone. */
     @Test
+    @LongTest
     void anInverseThatNeverSucceedsIsLeftToAnOperatorWithWhatItKeeps() {
         pair.write("records", "acknowledged");
         pair.cutPower(pair.a);
@@ -130,7 +131,7 @@ class FailedFailoverIT extends PairStories {
 
     /** The one step that no client waits for. */
     @Test
-    @WhenAskedFor
+    @LongTest
     void autoServicesThatCannotResumeAreReportedAndUndoNothing() {
         pair.a.must("auto", "create", Pair.GROUP, "weekly", "--scrub", "--at", "@monthly");
         pair.until(
@@ -152,6 +153,7 @@ class FailedFailoverIT extends PairStories {
     }
 
     @Test
+    @LongTest
     void aStepThatHungLongerThanItMayIsUndoneToo() {
         pair.cutPower(pair.a);
         Tree before = pair.tree(pair.b).withoutReplicasContent();

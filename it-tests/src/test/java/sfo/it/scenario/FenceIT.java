@@ -14,13 +14,13 @@ import sfo.agent.demo.Lab;
 import sfo.agent.demo.Workload;
 import sfo.it.harness.Controller;
 import sfo.it.harness.Labs;
-import sfo.it.harness.WhenAskedFor;
 import sfo.ops.exec.Exec;
 import sfo.protocol.json.Json;
+import sfo.testing.LongTest;
 
 /** A holder that lives on is switched off by {@code fence_ipmilan}, through a controller that cuts its power, and taken over from. */
 @Tag("I1")
-@WhenAskedFor
+@LongTest
 class FenceIT extends LabStories {
     @BeforeAll
     static void withFenceAgents() throws Exception {

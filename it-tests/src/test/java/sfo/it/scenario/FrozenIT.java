@@ -13,11 +13,13 @@ import sfo.agent.demo.Lab;
 import sfo.agent.demo.Sfo;
 import sfo.agent.demo.Workload;
 import sfo.it.harness.Speakers;
+import sfo.testing.LongTest;
 
 /** An appliance of which everything hangs, and goes on after it was failed over. */
 @Tag("I1")
 @Tag("I7")
 @Isolated("while it freezes an appliance, whoever looks at all mounts of this kernel waits")
+@LongTest
 class FrozenIT extends LabStories {
     @Test
     void oneThatHungLetsGoAndJoinsAgainWhenItGoesOn() throws Exception {

@@ -9,13 +9,13 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.agent.demo.Lab;
 import sfo.agent.demo.Workload;
-import sfo.it.harness.WhenAskedFor;
 import sfo.ops.api.Call;
+import sfo.testing.LongTest;
 
 /** Clients have left no byte of the volume on which the claim and the servers' state lie. */
 @ParameterizedClass
 @ValueSource(strings = {"--size 64M", "--size 300M --fs xfs", "--size 128M --fs btrfs"})
-@WhenAskedFor
+@LongTest
 @SuppressWarnings("NullAway.Init")
 class FullVolumeIT extends LabStories {
     private static final String FILL = """

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -21,15 +20,17 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import sfo.it.harness.Appliance;
 import sfo.it.harness.Pair;
 import sfo.it.harness.Reply;
-import sfo.it.harness.WhenAskedFor;
 import sfo.it.harness.WireWatch;
+import sfo.testing.LongTest;
 
 /** I1: while a group is handed back anything may fail, and never do two serve it. */
 @Tag("I1")
 @Tag("I2")
 @Tag("I4")
+@LongTest
 class HandOverIT extends PairStories {
     private static final Set<String> ONLY_LOOK = Set.of("free-address", "answering-shares");
 
@@ -84,7 +85,6 @@ class HandOverIT extends PairStories {
     }
 
     @Test
-    @WhenAskedFor
     void whicheverStepTheReceiverFailsAtTheGiverServesOn() {
         List<String> kinds = kinds();
         assertThat(kinds).hasSizeGreaterThan(5);
@@ -121,7 +121,6 @@ class HandOverIT extends PairStories {
     }
 
     @Test
-    @WhenAskedFor
     void everyInverseOfTheGiverFailsAtFirstAndTheUndoIsDoneAllTheSame() {
         List<String> kinds =
                 kinds().stream().filter(kind -> !ONLY_LOOK.contains(kind)).toList();
@@ -185,7 +184,7 @@ class HandOverIT extends PairStories {
             pair.cutPower(pair.a);
             Reply reply = undo.get(90, TimeUnit.SECONDS);
             assertThat(reply.exit()).as("%s", reply).isEqualTo(4);
-            pair.until("b serves", Duration.ofSeconds(5), () -> pair.serves(pair.b));
+            pair.until("b serves", () -> pair.serves(pair.b));
             assertThat(watch.everHeld()).containsExactly("b");
         }
         assertThat(pair.onTheWire()).containsExactly("b");
@@ -193,13 +192,34 @@ class HandOverIT extends PairStories {
     }
 
     @Test
-    @WhenAskedFor
-    void theReceiverIsTooSlowForItsPermitAndDoesNotOpen() throws Exception {
-        // each below its step's limit, together longer than the permit is valid
+    void aSlowReceiverRenewsItsPermit() {
+        slowDownTheReceiver();
+        try (WireWatch watch = WireWatch.of(pair)) {
+            pair.b.must("undo", Pair.GROUP);
+            assertThat(watch.worst()).isEqualTo(1);
+        }
+        assertThat(pair.onTheWire()).containsExactly("a");
+        assertThat(pair.read("records")).isEqualTo("written on b");
+    }
+
+    /** Each delay is below its step's limit. Together they are longer than a permit is valid. */
+    private void slowDownTheReceiver() {
         pair.fault(pair.a, "mounted-volume", "apply after hang-ms 9000");
         pair.fault(pair.a, "nfs-server", "apply after hang-ms 9000");
+    }
+
+    @Test
+    void aSlowReceiverThatCannotRenewItsPermitDoesNotOpen() throws Exception {
+        slowDownTheReceiver();
         try (WireWatch watch = WireWatch.of(pair)) {
-            Reply reply = pair.b.sfo("undo", Pair.GROUP);
+            CompletableFuture<Reply> undo = pair.b.typed("undo", Pair.GROUP);
+            pair.until("a has its permit", () -> !pair.hasFault(pair.a, "mounted-volume"));
+            pair.all.forEach(Appliance::unplug);
+            Reply reply = undo.get(90, TimeUnit.SECONDS);
+            pair.until(
+                    "a has rolled back",
+                    () -> pair.group(pair.a).has("state") && !pair.group(pair.a).has("operation"));
+            pair.mendAgentsOnly();
             // 5: the permit ran out and a lives: nobody serves before a has said that it did not open
             assertThat(reply.exit()).as("%s", reply).isIn(4, 5);
             pair.until("b serves again by itself", () -> pair.serves(pair.b));

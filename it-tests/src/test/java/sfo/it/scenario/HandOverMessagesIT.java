@@ -31,9 +31,9 @@ import sfo.it.harness.Pair;
 import sfo.it.harness.Pairs;
 import sfo.it.harness.Reply;
 import sfo.it.harness.WallClock;
-import sfo.it.harness.WhenAskedFor;
 import sfo.it.harness.WireWatch;
 import sfo.protocol.peer.GroupMessage;
+import sfo.testing.LongTest;
 
 /**
  * I1 while b hands the group back to a: at each message of that, as it is sent and as it is heard, the link is cut,
@@ -44,6 +44,7 @@ import sfo.protocol.peer.GroupMessage;
 @Tag("I4")
 @Timeout(1800)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@LongTest
 class HandOverMessagesIT {
     private static final int ROUNDS = 1;
 
@@ -183,7 +184,6 @@ class HandOverMessagesIT {
 
     /** The receiver's host answers, and its agent does not: whether it opened only its operator can see. */
     @Test
-    @WhenAskedFor
     void whereNothingCanBeKnownAnOperatorEndsTheWaiting() {
         pairs.play(pair -> {
             pair.normal();

@@ -22,16 +22,18 @@ import sfo.agent.demo.Sfo;
 import sfo.agent.demo.Workload;
 import sfo.it.harness.ForgetfulDisk;
 import sfo.it.harness.Labs;
-import sfo.it.harness.WhenAskedFor;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.IscsiTarget;
+import sfo.testing.HostTest;
+import sfo.testing.LongTest;
 
 /** Real mirrors and tgtd, QEMU's initiator with a session from before, and disks that forget what nobody flushed. */
 @Tag("I4")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(400)
-@WhenAskedFor
+@LongTest
+@HostTest
 class IscsiPowerCutIT {
     private static final Duration START = Duration.ofMinutes(3);
     private static final Duration LIMIT = Duration.ofSeconds(90);

@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Test;
 import sfo.agent.demo.Capture;
 import sfo.agent.demo.Lab;
 import sfo.it.harness.Speakers;
-import sfo.it.harness.WhenAskedFor;
 import sfo.ops.exec.Exec;
+import sfo.testing.LongTest;
 
 /** I1 for two members that are cut apart on every channel, whatever becomes of the holder's agent meanwhile. */
 @Tag("I1")
@@ -19,14 +19,14 @@ class IsolationLeaseIT extends LeaseStories {
     }
 
     @Test
-    @WhenAskedFor
+    @LongTest
     void anAgentThatLivesOnBehindCutCables() throws Exception {
         takenOverByBWhileAIsIsolated(() -> {});
         home();
     }
 
     @Test
-    @WhenAskedFor
+    @LongTest
     void anAgentThatWasKilled() throws Exception {
         takenOverByBWhileAIsIsolated(() -> lab.killAgent("a"));
         lab.startAgent("a");
@@ -50,7 +50,7 @@ class IsolationLeaseIT extends LeaseStories {
 
     /** Its giver cannot know whether it opened, and waits for the end of the permit and of the lease. */
     @Test
-    @WhenAskedFor
+    @LongTest
     void oneThatWasGivenTheGroupBackJustBefore() throws Exception {
         try (Capture capture = lab.capture(Speakers.FILTER)) {
             Speakers speakers = speakers(capture);

@@ -27,9 +27,11 @@ import sfo.agent.demo.Workload;
 import sfo.it.harness.Labs;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
+import sfo.testing.HostTest;
 
 /** Two appliances in namespaces, with real mirrors, mounts, servers and networks; a serves a volume by NFS and SMB. */
 @Timeout(3600)
+@HostTest
 abstract class LabStories {
     private static final long SMALLEST_VOLUME = 96L << 20;
 

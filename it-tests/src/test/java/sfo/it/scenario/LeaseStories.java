@@ -21,10 +21,12 @@ import sfo.it.harness.Labs;
 import sfo.it.harness.Speakers;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
+import sfo.testing.HostTest;
 
 /** Appliances in namespaces, a group whose only resource is its interface, under a lease; a serves. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(400)
+@HostTest
 abstract class LeaseStories {
     static final Duration START = Duration.ofMinutes(2);
 

@@ -15,11 +15,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import sfo.it.bench.ManyShares;
 import sfo.it.harness.Labs;
-import sfo.it.harness.WhenAskedFor;
+import sfo.testing.HostTest;
+import sfo.testing.LongTest;
 
 /** A thousand shares and a hundred disks are taken over by as many processes as twenty and two. */
-@WhenAskedFor
+@LongTest
 @Timeout(900)
+@HostTest
 class ManySharesIT {
     private static final Pattern STARTED = Pattern.compile("execve\\(\"([^\"]+)\"");
     /** What looks again and again starts one more in a longer failover. */
@@ -64,7 +66,10 @@ class ManySharesIT {
         }
         Matcher each = STARTED.matcher(Files.readString(log));
         while (each.find()) {
-            started.merge(each.group(1), 1, Integer::sum);
+            // A search along PATH also calls execve for each directory that lacks the program.
+            if (Files.exists(Path.of(each.group(1)))) {
+                started.merge(each.group(1), 1, Integer::sum);
+            }
         }
         return started;
     }

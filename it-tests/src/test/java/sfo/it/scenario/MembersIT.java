@@ -13,8 +13,8 @@ import org.junit.jupiter.api.io.TempDir;
 import sfo.it.harness.Appliance;
 import sfo.it.harness.Pair;
 import sfo.it.harness.Reply;
-import sfo.it.harness.WhenAskedFor;
 import sfo.it.harness.WireWatch;
+import sfo.testing.LongTest;
 
 /** Who is a member of a group changes: by agreement, or by an operator's word where those who would have to agree are gone. */
 @Tag("I1")
@@ -39,7 +39,7 @@ class MembersIT {
 
     @Test
     @Tag("I4")
-    @WhenAskedFor
+    @LongTest
     void oneThatBurntDownIsReplacedAndWhoeverReplacedItHasEverything(@TempDir Path folder) {
         try (Pair all = Pair.off(folder, "a", "b", "c")) {
             make(all, "a", "b");
@@ -84,7 +84,7 @@ class MembersIT {
     }
 
     @Test
-    @WhenAskedFor
+    @LongTest
     void whoIsCutOffIsReplacedByTheMajorityAndTheMinorityReplacesNobody(@TempDir Path folder) {
         try (Pair all = Pair.off(folder, "a", "b", "c", "d")) {
             make(all, "a", "b", "c");

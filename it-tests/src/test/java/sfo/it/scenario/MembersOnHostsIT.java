@@ -18,13 +18,15 @@ import sfo.agent.demo.NamespaceLab;
 import sfo.agent.demo.Sfo;
 import sfo.agent.demo.Workload;
 import sfo.it.harness.Labs;
-import sfo.it.harness.WhenAskedFor;
+import sfo.testing.HostTest;
+import sfo.testing.LongTest;
 
 /** A member is replaced under a client that writes, with real mirrors, servers and networks; {@link MembersIT} has the rest. */
 @Tag("I1")
 @Tag("I4")
 @Timeout(400)
-@WhenAskedFor
+@LongTest
+@HostTest
 class MembersOnHostsIT {
     private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final List<String> ALL = List.of("a", "b", "c");

@@ -4,7 +4,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.it.harness.Labs;
+import sfo.testing.HostTest;
+import sfo.testing.LongTest;
 
+@HostTest
 class NamespaceDemoIT extends DemoStories {
     NamespaceDemoIT() {
         super("namespaces");
@@ -17,6 +20,7 @@ class NamespaceDemoIT extends DemoStories {
 
     /** While it is preparing, with clients at work, and in the middle of the failover. */
     @ParameterizedTest
+    @LongTest
     @ValueSource(strings = {"both agents are up", "client at work", "sfo failover"})
     void afterCtrlCNothingIsLeft(String moment) throws Exception {
         interruptedItLeavesNothing(moment);

@@ -16,8 +16,10 @@ import sfo.agent.demo.NamespaceLab;
 import sfo.it.harness.Labs;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
+import sfo.testing.HostTest;
 
 /** What all other stories in namespaces stand on. */
+@HostTest
 class NamespaceLabIT {
     private final Exec exec = new Exec();
     private NamespaceLab lab;

@@ -14,14 +14,14 @@ import sfo.it.harness.NewerVersion;
 import sfo.it.harness.Pair;
 import sfo.it.harness.TestAgent;
 import sfo.it.harness.Tree;
-import sfo.it.harness.WhenAskedFor;
 import sfo.it.harness.WireWatch;
 import sfo.protocol.events.StoredEvent;
+import sfo.testing.LongTest;
 
 /** I5, I8 where an agent of a newer version was here, or speaks: what is not known is named, kept, and touches nothing. */
 @Tag("I5")
 @Tag("I8")
-@WhenAskedFor
+@LongTest
 class NewerVersionIT extends PairStories {
     private void bServes() {
         pair.write("records", "acknowledged");

@@ -21,15 +21,17 @@ import sfo.agent.demo.Lab;
 import sfo.agent.demo.NamespaceLab;
 import sfo.agent.demo.Sfo;
 import sfo.it.harness.Labs;
-import sfo.it.harness.WhenAskedFor;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
+import sfo.testing.HostTest;
+import sfo.testing.LongTest;
 
 /** I3 where a command of a step hangs, outlives its killed agent, and would act later: on b, whose {@code ip} does that once. */
 @Tag("I2")
 @Tag("I3")
 @Timeout(300)
-@WhenAskedFor
+@LongTest
+@HostTest
 class OrphansIT {
     private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final String STEP = "network.interface.fo0";

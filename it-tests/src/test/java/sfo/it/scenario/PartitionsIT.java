@@ -30,10 +30,11 @@ import sfo.agent.demo.Sfo;
 import sfo.agent.demo.Workload;
 import sfo.it.harness.Labs;
 import sfo.it.harness.Speakers;
-import sfo.it.harness.WhenAskedFor;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.testing.HostTest;
+import sfo.testing.LongTest;
 
 /**
  * I1 on real networks that pass some frames and not others: while any channel shows life a failover is refused, and when
@@ -42,7 +43,8 @@ import sfo.ops.exec.Exec;
 @Tag("I1")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(600)
-@WhenAskedFor
+@LongTest
+@HostTest
 class PartitionsIT {
     private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final String WORDS = "ether type ip ether saddr { 02:5f:00:00:00:0b, 02:5f:00:00:01:0b }";

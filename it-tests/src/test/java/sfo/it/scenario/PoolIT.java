@@ -20,12 +20,14 @@ import sfo.agent.demo.NamespaceLab;
 import sfo.agent.demo.Sfo;
 import sfo.agent.demo.Workload;
 import sfo.it.harness.Labs;
-import sfo.it.harness.WhenAskedFor;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
+import sfo.testing.HostTest;
+import sfo.testing.LongTest;
 
 /** A ZFS pool on a real mirror, each appliance with a real ZFS of its own: zfs-fuse, as a host's service. */
 @Timeout(300)
+@HostTest
 class PoolIT {
     private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final String POOL = "demo.tank";
@@ -112,12 +114,13 @@ class PoolIT {
     }
 
     @Test
-    @WhenAskedFor
+    @LongTest
     void aMemberWhoseZfsDoesNotAnswerIsNamedBeforeItIsNeeded() throws Exception {
         onA("cdp create demo/tank --size 64M --fs zfs");
         sfo.awaitMirrors("a", "b", LIMIT);
         inside("b", "pkill", "-9", "-x", "zfs-fuse");
         Exec.Output check = lab.sfo("b", LIMIT, List.of("check", Lab.GROUP));
-        assertThat(check.out() + check.err()).contains("ADAPTER-LACKS", "a ZFS that answers", "service zfs-fuse start");
+        assertThat((check.out() + check.err()).replaceAll("\\s+", " "))
+                .contains("ADAPTER-LACKS", "a ZFS that answers", "service zfs-fuse start");
     }
 }

@@ -32,16 +32,18 @@ import sfo.agent.demo.Workload;
 import sfo.it.harness.ForgetfulDisk;
 import sfo.it.harness.Labs;
 import sfo.it.harness.Speakers;
-import sfo.it.harness.WhenAskedFor;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.IscsiTarget;
+import sfo.testing.HostTest;
+import sfo.testing.LongTest;
 
 /** Real mirrors, file systems and servers, stock clients, and disks that forget what nobody flushed. */
 @Tag("I1")
 @Tag("I4")
 @Tag("I6")
 @Timeout(300)
+@HostTest
 class PowerCutIT {
     private static final Duration START = Duration.ofMinutes(3);
     private static final Duration LIMIT = Duration.ofSeconds(90);
@@ -214,7 +216,7 @@ class PowerCutIT {
     }
 
     @Test
-    @WhenAskedFor
+    @LongTest
     void aVolumeThatDiesIsServedAgainOnAnOperatorsWord() throws Exception {
         List<Workload> atWork = clients("records");
         awaitMore(atWork, 20);
@@ -294,7 +296,7 @@ class PowerCutIT {
     }
 
     @Test
-    @WhenAskedFor
+    @LongTest
     void whenBothHadNoPowerTheReplicaAloneHasEverythingButForAnAsynchronousMirror() throws Exception {
         List<Workload> atWork = clients("records");
         Workload loose = client(LOOSE, "records");
@@ -315,7 +317,7 @@ class PowerCutIT {
     }
 
     @Test
-    @WhenAskedFor
+    @LongTest
     void whatAWroteAloneIsKeptBeforeAnUndoGivesItUp() throws Exception {
         inside("b", "ip", "link", "set", "eth1", "down");
         sfo.await(

@@ -22,18 +22,20 @@ import sfo.it.harness.Appliance;
 import sfo.it.harness.Pair;
 import sfo.it.harness.Reply;
 import sfo.it.harness.Tree;
-import sfo.it.harness.WhenAskedFor;
 import sfo.it.harness.WireWatch;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.testing.HostTest;
+import sfo.testing.LongTest;
 
 /** I3, I5 where the disk below a running agent turns read-only, as ext4 does by itself after an error. */
 @Tag("I3")
 @Tag("I5")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(240)
-@WhenAskedFor
+@LongTest
+@HostTest
 class ReadOnlyDiskIT {
     private static final int BYTES = 64 << 20;
 

@@ -16,12 +16,13 @@ import sfo.it.harness.Appliance;
 import sfo.it.harness.Pair;
 import sfo.it.harness.Reply;
 import sfo.it.harness.Tree;
-import sfo.it.harness.WhenAskedFor;
 import sfo.it.harness.WireWatch;
+import sfo.testing.LongTest;
 
 /** I5, I7: agents and appliances come and go, in any order; who served before it was off does not serve by itself. */
 @Tag("I5")
 @Tag("I7")
+@LongTest
 class RebootsIT extends PairStories {
     private void reboot(Appliance appliance) {
         pair.cutPower(appliance);
@@ -34,7 +35,6 @@ class RebootsIT extends PairStories {
     }
 
     @Test
-    @WhenAskedFor
     void agentsOfBothAreRestartedInAnyOrderAndNothingThatIsServedIsTouched() {
         try (WireWatch watch = WireWatch.of(pair)) {
             for (List<Appliance> order : List.of(List.of(pair.a, pair.b), List.of(pair.b, pair.a))) {
@@ -54,7 +54,6 @@ class RebootsIT extends PairStories {
     }
 
     @Test
-    @WhenAskedFor
     void anAgentThatIsToldToEndTouchesNothingThatIsServed() {
         try (WireWatch watch = WireWatch.of(pair)) {
             for (Appliance one : List.of(pair.a, pair.b)) {
@@ -162,7 +161,6 @@ class RebootsIT extends PairStories {
     }
 
     @Test
-    @WhenAskedFor
     void bothLosePowerAtOnceAndTheHolderServesAgain() {
         pair.write("records", "acknowledged");
         pair.cutPower(pair.a);
@@ -205,7 +203,6 @@ class RebootsIT extends PairStories {
 
     /** Its disks were set back to before the failover: it knows of nobody's claim but its own. */
     @Test
-    @WhenAskedFor
     void oneWithAnOldJournalStandsByAndTheGroupComesHome() throws IOException {
         pair.a.kill();
         Path journal = pair.a.data().resolve("journal");

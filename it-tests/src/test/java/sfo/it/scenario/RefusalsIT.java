@@ -15,7 +15,7 @@ import sfo.it.harness.Appliance;
 import sfo.it.harness.Pair;
 import sfo.it.harness.Reply;
 import sfo.it.harness.Tree;
-import sfo.it.harness.WhenAskedFor;
+import sfo.testing.LongTest;
 
 /** What is refused is refused before anything is touched, and shows on what evidence. */
 @Tag("I1")
@@ -130,6 +130,7 @@ class RefusalsIT extends PairStories {
     }
 
     @Test
+    @LongTest
     @Tag("I4")
     void whereTheReplicaIsBehindUntilThatIsAccepted() {
         pair.write("before", "on both");
@@ -185,7 +186,7 @@ class RefusalsIT extends PairStories {
     }
 
     @Test
-    @WhenAskedFor
+    @LongTest
     void anUndoWhoseMirrorDoesNotComeAboutEndsWithTheReason() {
         pair.cutPower(pair.a);
         pair.b.must("failover", Pair.GROUP);
@@ -201,6 +202,7 @@ class RefusalsIT extends PairStories {
     }
 
     @Test
+    @LongTest
     void onceItIsFailedOver() {
         pair.cutPower(pair.a);
         pair.b.must("failover", Pair.GROUP);
@@ -210,6 +212,7 @@ class RefusalsIT extends PairStories {
     }
 
     @Test
+    @LongTest
     void anUndoOnTheWrongApplianceSaysWhere() {
         assertThat(refused(pair.a, "undo", Pair.GROUP).text()).contains("nothing to undo");
         Reply onB = refused("undo", Pair.GROUP);

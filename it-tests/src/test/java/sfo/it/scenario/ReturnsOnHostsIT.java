@@ -17,9 +17,9 @@ import sfo.agent.demo.Sfo;
 import sfo.agent.demo.Workload;
 import sfo.it.harness.Speakers;
 import sfo.it.harness.WallClock;
-import sfo.it.harness.WhenAskedFor;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
+import sfo.testing.LongTest;
 
 /**
  * However the failed one comes back, it says nothing in the failover address's name until the group is given back to it, and
@@ -28,7 +28,7 @@ import sfo.ops.exec.Exec;
 @Tag("I1")
 @Tag("I4")
 @Tag("I7")
-@WhenAskedFor
+@LongTest
 class ReturnsOnHostsIT extends LabStories {
     private Path journal() {
         return lab.folder().resolve("a/data/journal");

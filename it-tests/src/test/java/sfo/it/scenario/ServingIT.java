@@ -21,10 +21,10 @@ import sfo.it.bench.Usage;
 import sfo.it.harness.Pair;
 import sfo.it.harness.Reply;
 import sfo.it.harness.Tree;
-import sfo.it.harness.WhenAskedFor;
 import sfo.it.harness.WireWatch;
 import sfo.ops.embedded.EmbeddedClient;
 import sfo.protocol.model.Share.Protocol;
+import sfo.testing.LongTest;
 
 /** What operators do from day to day, while clients are at work. */
 class ServingIT extends PairStories {
@@ -216,7 +216,7 @@ class ServingIT extends PairStories {
 
     @Test
     @Tag("I5")
-    @WhenAskedFor
+    @LongTest
     void tenThousandClientsAtOnceCostTheAgentNextToNothing() throws IOException {
         Usage before = Usage.of(pair.a.pid());
         List<SocketChannel> open = new ArrayList<>();

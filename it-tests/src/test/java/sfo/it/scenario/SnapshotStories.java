@@ -29,12 +29,14 @@ import sfo.agent.demo.NamespaceLab;
 import sfo.agent.demo.Sfo;
 import sfo.agent.demo.Workload;
 import sfo.it.harness.Labs;
-import sfo.it.harness.WhenAskedFor;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
+import sfo.testing.HostTest;
+import sfo.testing.LongTest;
 
 /** Each appliance has one pool, there since its boot; a group's volume is a part of it, replicated by snapshots. */
 @Timeout(300)
+@HostTest
 abstract class SnapshotStories {
     private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final String ROOT = "/srv/sfo/demo/tank";
@@ -159,7 +161,7 @@ abstract class SnapshotStories {
     }
 
     @Test
-    @WhenAskedFor
+    @LongTest
     void anUndoThatFailsAtHomeLosesNothingAndTheNextOneBringsAllBack() throws Exception {
         lab.cutPower("a");
         sfo.must("b", "failover", Lab.GROUP, "--accept-loss", "--reason", "a lost its power");
@@ -201,7 +203,7 @@ abstract class SnapshotStories {
         "a, after-act:storage.primary.tank",
         "a, after-act:storage.mirror.tank"
     })
-    @WhenAskedFor
+    @LongTest
     void anAgentThatDiesAsTheVolumeChangesHandsLosesNothing(String victim, String point) throws Exception {
         lab.cutPower("a");
         sfo.must("b", "failover", Lab.GROUP, "--accept-loss", "--reason", "a lost its power");

@@ -6,7 +6,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import sfo.agent.demo.Lab;
 import sfo.agent.demo.Sfo;
-import sfo.it.harness.WhenAskedFor;
+import sfo.testing.LongTest;
 
 /** Replicated by snapshots: a subvolume of a btrfs. */
 class SnapshotsIT extends SnapshotStories {
@@ -48,7 +48,7 @@ class SnapshotsIT extends SnapshotStories {
     }
 
     @Test
-    @WhenAskedFor
+    @LongTest
     void whatIsThereAlreadyIsTakenAlongByAPatternAndWhatComesLaterIsNamed() throws Exception {
         Sfo sfo = new Sfo(lab());
         inside("a", "btrfs", "subvolume", "create", POOL + "/photos");

@@ -2,8 +2,10 @@ package sfo.it.scenario;
 
 import java.nio.file.Path;
 import sfo.it.harness.Labs;
+import sfo.testing.LongTest;
 
 /** Replicated by snapshots: a dataset of a pool of each appliance's own ZFS. */
+@LongTest
 class SnapshotsOnZfsIT extends SnapshotStories {
     @Override
     String[] tools() {

@@ -16,15 +16,15 @@ import org.junit.jupiter.api.Test;
 import sfo.agent.demo.Lab;
 import sfo.agent.demo.Workload;
 import sfo.it.harness.CrashRound;
-import sfo.it.harness.WhenAskedFor;
 import sfo.ops.exec.Exec;
+import sfo.testing.LongTest;
 
 /**
  * I2 where a tool of the survivor, at any of its calls, prints garbage or a gigabyte, fails without a word, or hangs: the
  * failover is refused, done or undone.
  */
 @Tag("I2")
-@WhenAskedFor
+@LongTest
 class StrangeToolsIT extends LabStories {
     private static final int ROUNDS = 10;
 
@@ -85,7 +85,8 @@ class StrangeToolsIT extends LabStories {
             Path struck = lab.folder().resolve("strange/struck");
             Path tool = replace(round, struck);
             Exec.Output reply = type("b", "failover", Lab.GROUP);
-            inside("b", "umount", tool.toString());
+            // The agent may be running the tool at this moment.
+            inside("b", "umount", "--lazy", tool.toString());
             strange += Files.exists(struck) ? 1 : 0;
             System.out.println(round + (Files.exists(struck) ? " struck: " : " was not reached: ") + reply.exit());
 

@@ -12,8 +12,10 @@ import sfo.ops.embedded.EmbeddedClient;
 import sfo.ops.embedded.World;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.IscsiTarget;
+import sfo.testing.LongTest;
 
 /** {@code sfo target} on agents: made, changed, taken over, given back, taken away; its disks stay what they are. */
+@LongTest
 class TargetsIT extends PairStories {
     @Test
     void aTargetIsMadeTakenOverGivenBackAndTakenAwayAndItsDisksStayWhatTheyAre() throws Exception {

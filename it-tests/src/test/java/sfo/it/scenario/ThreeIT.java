@@ -22,14 +22,14 @@ import sfo.it.harness.Appliance;
 import sfo.it.harness.Pair;
 import sfo.it.harness.Reply;
 import sfo.it.harness.Tree;
-import sfo.it.harness.WhenAskedFor;
 import sfo.it.harness.WireWatch;
+import sfo.testing.LongTest;
 
 /** I1 where the operator is not the majority: three appliances, and an address that travels. */
 @Tag("I1")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(240)
-@WhenAskedFor
+@LongTest
 class ThreeIT {
     private Pair three;
     private Appliance c;

@@ -14,13 +14,13 @@ import sfo.agent.demo.Lab;
 import sfo.agent.demo.Sfo;
 import sfo.it.harness.Labs;
 import sfo.it.harness.Speakers;
-import sfo.it.harness.WhenAskedFor;
 import sfo.ops.exec.Exec;
+import sfo.testing.LongTest;
 
 /** I1 for three members on real networks; {@link ThreeIT} has the refusals. */
 @Tag("I1")
 @Tag("I7")
-@WhenAskedFor
+@LongTest
 class ThreeOnHostsIT extends LeaseStories {
     ThreeOnHostsIT() {
         super(List.of("a", "b", "c"), "--member a --member b --member c --nic a=eth0 --nic b=eth0 --nic c=eth0");

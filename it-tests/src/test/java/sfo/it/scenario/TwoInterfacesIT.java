@@ -18,8 +18,12 @@ import sfo.agent.demo.Sfo;
 import sfo.it.harness.Labs;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
+import sfo.testing.HostTest;
+import sfo.testing.LongTest;
 
 /** Two failover interfaces: IPv4 and IPv6 with a given MAC on a NIC that stays the host's, and a spare NIC that moves in. */
+@HostTest
+@LongTest
 class TwoInterfacesIT {
     private static final Duration LIMIT = Duration.ofSeconds(90);
     private static final String MAC = "02:77:00:00:01:aa";

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 import sfo.agent.demo.Sfo;
-import sfo.it.harness.WhenAskedFor;
 import sfo.ops.exec.Exec;
+import sfo.testing.LongTest;
 
 /** A group with two volumes, of which one cannot be mirrored any more. */
-@WhenAskedFor
+@LongTest
 class TwoVolumesIT extends LabStories {
     private static final String BREAK = "add table inet broken; "
             + "add chain inet broken out { type filter hook output priority -1; }; "

@@ -10,15 +10,15 @@ import org.junit.jupiter.api.Test;
 import sfo.agent.demo.Lab;
 import sfo.agent.demo.NamespaceLab;
 import sfo.agent.demo.Sfo;
-import sfo.it.harness.WhenAskedFor;
 import sfo.ops.exec.Exec;
+import sfo.testing.LongTest;
 
 /**
  * I1 for a pair with a witness: the holder serves on while one of the others is away, its kernel stops it when it is cut
  * off from both, and the survivor takes over with the witness's vote, and not without.
  */
 @Tag("I1")
-@WhenAskedFor
+@LongTest
 class WitnessIT extends LeaseStories {
     /** This many pings of a client, one a second, are longer than the lease. */
     private static final String LONGER = "9";

@@ -25,6 +25,7 @@ import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Terms;
 import sfo.protocol.peer.GroupMessage;
+import sfo.testing.LongTest;
 
 /** I1 to I4, I6 to I8: under random schedules everything holds, and what is broken on purpose is found. */
 @Timeout(600)
@@ -38,11 +39,22 @@ class SimulationTest {
     private static final String AGAIN = "the decisions have changed; write the page again, as it says itself";
 
     @Test
+    void everythingHoldsInAShortRun() {
+        assertEverythingHolds(300);
+    }
+
+    @Test
+    @LongTest
     void everythingHolds() {
+        assertEverythingHolds(SCHEDULES);
+    }
+
+    private static void assertEverythingHolds(int schedules) {
         Tally tally = new Tally();
-        Optional<Simulation.Result> failed = Simulation.search(new Core(), FIRST, SCHEDULES, tally);
+
+        Optional<Simulation.Result> failed = Simulation.search(new Core(), FIRST, schedules, tally);
         assertThat(failed.map(SimulationTest::story))
-                .as("%d schedules from seed %d", SCHEDULES, FIRST)
+                .as("%d schedules from seed %d", schedules, FIRST)
                 .isEmpty();
         // an invariant that an operator's word stands in for is not shown
         assertThat(tally.excused()).as("%s", tally).isLessThan(0.2);

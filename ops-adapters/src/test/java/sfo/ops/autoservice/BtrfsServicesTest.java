@@ -25,10 +25,13 @@ import sfo.ops.volume.MountedVolumes;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.AutoService.Kind;
 import sfo.protocol.model.AutoService.Selection;
+import sfo.testing.HostTest;
+import sfo.testing.KernelSupport;
 
 /** A real btrfs, on a loop device. */
 @Timeout(120)
 @ResourceLock("mounts")
+@HostTest
 class BtrfsServicesTest {
     private static final String RECORD = "a record that is told from all others ";
 
@@ -46,7 +49,7 @@ class BtrfsServicesTest {
     void volume() throws Exception {
         assumeTrue("root".equals(System.getProperty("user.name")), "needs root to mount");
         assumeTrue(Exec.find("mkfs.btrfs").isPresent(), "needs btrfs-progs");
-        assumeTrue(Files.readString(Path.of("/proc/filesystems")).contains("btrfs"), "needs btrfs in the kernel");
+        KernelSupport.assume(Files.readString(Path.of("/proc/filesystems")).contains("btrfs"), "btrfs");
         image = dir.resolve("image");
         mount = Files.createDirectories(dir.resolve(GROUP).resolve("tank"));
         try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {

@@ -25,9 +25,11 @@ import sfo.ops.exec.Exec;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.AutoService.Kind;
 import sfo.protocol.model.AutoService.Selection;
+import sfo.testing.HostTest;
 
 /** Real rsync, between folders: what is copied, what stays, what goes. */
 @Timeout(60)
+@HostTest
 class CopyingTest {
     private static final Selection OLD = new Selection("", 30, 0);
 

@@ -30,6 +30,7 @@ import sfo.protocol.model.ServiceHistory;
 import sfo.protocol.model.ServiceRun;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
+import sfo.testing.HostTest;
 
 /** What auto-services do to a mirrored volume of a world is on both of its sides. */
 @Timeout(60)
@@ -97,6 +98,7 @@ class EmbeddedServicesTest {
     }
 
     @Test
+    @HostTest
     void aFileThatMovesIsGoneFromBothSides() throws Exception {
         assumeTrue(VolumeServices.lacks().isEmpty(), "needs rsync");
         for (Path side : List.of(onA(), onB())) {

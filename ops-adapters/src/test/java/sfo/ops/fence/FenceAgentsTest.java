@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import java.io.IOException;
-import java.net.DatagramSocket;
-import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -23,6 +21,8 @@ import sfo.config.load.Settings;
 import sfo.ops.api.FenceDevices.Finding;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.testing.HostTest;
+import sfo.testing.Ports;
 
 /** Real programs: Debian's own dummy, which switches a file, and others that break the agents' rules as some do. */
 @Timeout(120)
@@ -55,6 +55,7 @@ class FenceAgentsTest {
     private static final Duration LONG = Duration.ofSeconds(60);
 
     @Test
+    @HostTest
     void aRealAgentSwitchesOffAndIsAskedAfterwards() throws Exception {
         assumeThat(Exec.find(DUMMY)).as("package fence-agents").isPresent();
         Path power = Files.writeString(folder.resolve("power"), "on");
@@ -73,12 +74,13 @@ class FenceAgentsTest {
 
     /** OpenIPMI's simulator, whose power switch ends a process. */
     @Test
+    @HostTest
     void throughAManagementControllerThePowerIsReallyCut() throws Exception {
         assumeThat(List.of("fence_ipmilan", "ipmitool", "ipmi_sim"))
                 .as("packages fence-agents, ipmitool, openipmi")
                 .allMatch(tool -> Exec.find(tool).isPresent());
         Process victim = new ProcessBuilder("sleep", "100").start();
-        int port = freePort();
+        int port = Ports.reserve();
         Path power = executable("power", """
                 #!/bin/sh
                 case "$*" in
@@ -119,12 +121,6 @@ class FenceAgentsTest {
         } finally {
             controller.destroyForcibly();
             victim.destroyForcibly();
-        }
-    }
-
-    private static int freePort() throws IOException {
-        try (DatagramSocket socket = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
         }
     }
 

@@ -14,7 +14,9 @@ import org.junit.jupiter.api.io.TempDir;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.Lun;
+import sfo.testing.HostTest;
 
+@HostTest
 class AllocatedFilesTest {
     private static final Lun LUN = new Lun(1, "tank", "luns/vm-1", 16L << 20, "5f0c3b2a19d84e77");
 

@@ -36,10 +36,12 @@ import sfo.protocol.model.Lun;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.AnsweringTargets;
 import sfo.protocol.plan.Resource.IscsiServer;
+import sfo.testing.HostTest;
 
 /** The group's tgtd in a group host, with libiscsi's and QEMU's initiators on the other end of the wire. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ResourceLock("group hosts")
+@HostTest
 class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
     private static final long BYTES = 16L << 20;
     private static final String ME = "iqn.2024-07.internal.example:me";

@@ -9,6 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import sfo.ops.exec.Exec;
 import sfo.protocol.control.Views.PluginView;
+import sfo.testing.HostTest;
 
 class VersionsTest {
     private static String version(String plugin, String family) {
@@ -16,6 +17,7 @@ class VersionsTest {
     }
 
     @ParameterizedTest
+    @HostTest
     @CsvSource({
         "PrimaryVolume, qemu-storage-daemon",
         "Drbd, drbdadm",

@@ -24,10 +24,12 @@ import sfo.protocol.plan.Resource.FreeAddress;
 import sfo.protocol.plan.Resource.GroupHost;
 import sfo.protocol.plan.Resource.OpenInterface;
 import sfo.protocol.plan.Resource.RaisedInterface;
+import sfo.testing.HostTest;
 
 /** What the wire sees of a failover interface that is made, opened, and taken away. */
 @Timeout(60)
 @ResourceLock("lan")
+@HostTest
 class FailoverInterfaceTest {
     private static final Namespace HOST = Namespace.of(Lan.A);
 

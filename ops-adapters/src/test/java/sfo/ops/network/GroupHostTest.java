@@ -14,9 +14,11 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 import sfo.ops.api.Adapter;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.GroupHost;
+import sfo.testing.HostTest;
 
 @Timeout(60)
 @ResourceLock("lan")
+@HostTest
 class GroupHostTest {
     private static final GroupHost GROUP = new GroupHost(Lan.A);
     private static final Namespace HOST = Namespace.of(Lan.A);

@@ -1,5 +1,6 @@
 package sfo.ops.network;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.net.InetAddress;
@@ -200,6 +201,7 @@ final class Lan implements AutoCloseable {
 
         /** Frames that come from the failover MAC, or say that an address of the group is at their sender. */
         List<String> betraying(String mac, String... addresses) {
+            assertThat(ended || thread.isAlive()).as("the capture is running").isTrue();
             byte[] source = new Mac(mac).octets();
             List<String> found = new ArrayList<>();
             for (byte[] frame : frames) {

@@ -26,10 +26,12 @@ import sfo.protocol.plan.Resource.ClosedInterface;
 import sfo.protocol.plan.Resource.GroupHost;
 import sfo.protocol.plan.Resource.IsolationLease;
 import sfo.protocol.plan.Resource.OpenInterface;
+import sfo.testing.HostTest;
 
 /** What passes a failover interface that has a lease, as the wire and the group host see it; the link is up throughout. */
 @Timeout(120)
 @ResourceLock("lan")
+@HostTest
 class LeaseAdapterTest {
     private static final Namespace HOST = Namespace.of(Lan.A);
     private static final IsolationLease LEASE = new IsolationLease(Lan.A, "fo0");

@@ -14,10 +14,12 @@ import sfo.ops.api.CommandsContract;
 import sfo.ops.api.HostException;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
+import sfo.testing.HostTest;
 
 /** The steps that give a group its network, each with those before it done. */
 @Timeout(60)
 @ResourceLock("lan")
+@HostTest
 class NetworkAdaptersTest {
     private static final Namespace APPLIANCE = Namespace.named(Lan.A);
     private static final Namespace HOST = Namespace.of(Lan.A);

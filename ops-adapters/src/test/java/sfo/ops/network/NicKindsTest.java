@@ -1,7 +1,6 @@
 package sfo.ops.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -16,10 +15,13 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.ClosedInterface;
 import sfo.protocol.plan.Resource.GroupHost;
 import sfo.protocol.plan.Resource.OpenInterface;
+import sfo.testing.HostTest;
+import sfo.testing.KernelSupport;
 
 /** A failover interface on what carries a host's networks besides plain NICs. */
 @Timeout(60)
 @ResourceLock("lan")
+@HostTest
 class NicKindsTest {
     private static final Namespace A = Namespace.named(Lan.A);
     private static final String ADDRESS = "10.79.0.100";
@@ -54,14 +56,14 @@ class NicKindsTest {
 
     @Test
     void aBond() throws Exception {
-        assumeTrue(
+        KernelSupport.assume(
                 lan.exec
                         .run(
                                 Lan.call(),
                                 Ip.argv(A, "link", "add", "bond0", "type", "bond", "mode", "active-backup"),
                                 "")
                         .ok(),
-                "skipped: this kernel has no bonding");
+                "bonding");
         lan.ip.act(
                 A,
                 List.of(
@@ -77,7 +79,7 @@ class NicKindsTest {
 
     private void needs(String... words) throws HostException {
         boolean made = lan.exec.run(Lan.call(), Ip.argv(A, words), "").ok();
-        assumeTrue(made, "skipped: this kernel can't do: ip " + String.join(" ", words));
+        KernelSupport.assume(made, "the link type for: ip " + String.join(" ", words));
     }
 
     private void opensAndCloses(String device) throws HostException {

@@ -19,9 +19,11 @@ import sfo.protocol.plan.Resource.ClosedInterface;
 import sfo.protocol.plan.Resource.FreeAddress;
 import sfo.protocol.plan.Resource.GroupHost;
 import sfo.protocol.plan.Resource.OpenInterface;
+import sfo.testing.HostTest;
 
 @Timeout(60)
 @ResourceLock("lan")
+@HostTest
 class SpareNicTest {
     private static final Namespace APPLIANCE = Namespace.named(Lan.A);
     private static final Namespace HOST = Namespace.of(Lan.A);

@@ -29,10 +29,12 @@ import sfo.protocol.plan.Resource.ClosedInterface;
 import sfo.protocol.plan.Resource.FreeAddress;
 import sfo.protocol.plan.Resource.GroupHost;
 import sfo.protocol.plan.Resource.OpenInterface;
+import sfo.testing.HostTest;
 
 /** What a client sees when another appliance opens the interface: where its packets go, and its old connections. */
 @Timeout(60)
 @ResourceLock("lan")
+@HostTest
 class TakeoverTest {
     private static final FreeAddress FREE = new FreeAddress(Lan.B, Lan.usual(), "b");
 

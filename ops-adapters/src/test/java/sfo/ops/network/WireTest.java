@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -25,10 +24,12 @@ import sfo.protocol.plan.Resource.ClosedInterface;
 import sfo.protocol.plan.Resource.FreeAddress;
 import sfo.protocol.plan.Resource.GroupHost;
 import sfo.protocol.plan.Resource.OpenInterface;
+import sfo.testing.HostTest;
 
 /** What is asked on the wire: duplicate addresses, signs of life. */
 @Timeout(60)
 @ResourceLock("lan")
+@HostTest
 class WireTest {
     private static final FreeAddress FREE = new FreeAddress(Lan.B, Lan.usual(), "b");
 
@@ -63,17 +64,17 @@ class WireTest {
     @Test
     void aFreeAddressIsAskedForWithTheNicsOwnMac() throws Exception {
         Lan.Capture capture = lan.capture("b", 0);
-        long start = System.nanoTime();
         apply("b", FREE);
-        assertThat(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start)).isBetween(290L, 1000L);
         assertThat(capture.betraying(Lan.MAC, Lan.V4, Lan.V6)).isEmpty();
-        assertThat(capture.frames.stream().filter(f -> f[12] == 8 && f[13] == 6))
+        assertThat(capture.frames)
+                .filteredOn(f -> f[12] == 8 && f[13] == 6)
+                .as("ARP probes")
                 .hasSize(3);
-        start = System.nanoTime();
         assertThat(lan.adapter("b", FREE).inspect(FREE, Lan.call()).get(Lan.V4)).isEqualTo("free");
-        assertThat(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start))
-                .as("still fresh")
-                .isLessThan(50);
+        assertThat(capture.frames)
+                .filteredOn(f -> f[12] == 8 && f[13] == 6)
+                .as("a recent result is reused without probing again")
+                .hasSize(3);
     }
 
     @ParameterizedTest

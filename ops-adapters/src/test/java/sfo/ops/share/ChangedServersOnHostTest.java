@@ -20,10 +20,12 @@ import sfo.protocol.model.Share;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Resource.NfsServer;
 import sfo.protocol.plan.Resource.SmbServer;
+import sfo.testing.HostTest;
 
 /** A server that runs gets one share more. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ResourceLock("group hosts")
+@HostTest
 class ChangedServersOnHostTest {
     @TempDir
     @SuppressWarnings("NullAway.Init")

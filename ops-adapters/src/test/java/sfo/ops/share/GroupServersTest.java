@@ -21,6 +21,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.share.GroupServers.Server;
+import sfo.testing.HostTest;
 
 @ResourceLock("group hosts")
 class GroupServersTest {
@@ -72,6 +73,7 @@ class GroupServersTest {
     }
 
     @Test
+    @HostTest
     void aServerThatEndsAtOnceSaysWhy() throws Exception {
         GroupHostLab.assumeHost();
         try (GroupHostLab lab = new GroupHostLab("svends")) {
@@ -88,6 +90,7 @@ class GroupServersTest {
     }
 
     @Test
+    @HostTest
     void oneThatABusyMachineStartsLateIsWaitedFor() throws Exception {
         GroupHostLab.assumeHost();
         assumeTrue(Exec.find("socat").isPresent(), "skipped: socat is missing (apt-get install socat)");
@@ -110,6 +113,7 @@ class GroupServersTest {
     }
 
     @Test
+    @HostTest
     void theEndOfAServerIsToldButNotThatOfWhatItDoesForAClient() throws Exception {
         GroupHostLab.assumeHost();
         try (GroupHostLab lab = new GroupHostLab("svtold")) {
@@ -139,6 +143,7 @@ class GroupServersTest {
     }
 
     @Test
+    @HostTest
     void whatIgnoresATermIsKilledAndNothingIsLeft() throws Exception {
         GroupHostLab.assumeHost();
         try (GroupHostLab lab = new GroupHostLab("svstub")) {

@@ -35,10 +35,12 @@ import sfo.protocol.model.Share;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.AnsweringShares;
 import sfo.protocol.plan.Resource.NfsServer;
+import sfo.testing.HostTest;
 
 /** The group's NFS-Ganesha in a group host, with libnfs clients on the other end of the wire. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ResourceLock("group hosts")
+@HostTest
 class NfsServerOnHostTest extends AdapterContract<NfsServer> {
     @TempDir
     @SuppressWarnings("NullAway.Init")

@@ -28,6 +28,7 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Share.Protocol;
 import sfo.protocol.plan.Resource;
+import sfo.testing.HostTest;
 
 /** Settings as they are found on servers that were set up by hand over the years. */
 @Timeout(20)
@@ -113,6 +114,7 @@ class SettingsFileTest {
     }
 
     @Test
+    @HostTest
     void smbConfIsReadAsSambaUnderstandsIt() throws Exception {
         assumeTrue(Exec.find("testparm").isPresent(), "testparm: apt-get install samba-common-bin");
         List<Import.Item> items = old("smb.conf");

@@ -33,10 +33,12 @@ import sfo.protocol.model.Share;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.AnsweringShares;
 import sfo.protocol.plan.Resource.SmbServer;
+import sfo.testing.HostTest;
 
 /** The group's Samba in a group host, with smbclient on the other end of the wire. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ResourceLock("group hosts")
+@HostTest
 class SmbServerOnHostTest extends AdapterContract<SmbServer> {
     @TempDir
     @SuppressWarnings("NullAway.Init")

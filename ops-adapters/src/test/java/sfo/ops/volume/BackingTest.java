@@ -14,8 +14,10 @@ import sfo.config.load.Settings;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.Volume;
+import sfo.testing.HostTest;
 
 @Timeout(60)
+@HostTest
 class BackingTest {
     @TempDir
     Path folder;

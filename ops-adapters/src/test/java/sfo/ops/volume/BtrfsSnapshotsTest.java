@@ -16,13 +16,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.Volume;
+import sfo.testing.KernelSupport;
 
 /** Each appliance has a btrfs on a loop device. */
 class BtrfsSnapshotsTest extends SnapshotMirrorContract {
     @Override
     void assumePossible() throws Exception {
         assumeTrue(Exec.find("mkfs.btrfs").isPresent(), "needs btrfs-progs");
-        assumeTrue(Files.readString(Path.of("/proc/filesystems")).contains("btrfs"), "needs btrfs in the kernel");
+        KernelSupport.assume(Files.readString(Path.of("/proc/filesystems")).contains("btrfs"), "btrfs");
     }
 
     @Override

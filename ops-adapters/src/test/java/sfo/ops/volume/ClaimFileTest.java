@@ -16,8 +16,10 @@ import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Tools;
 import sfo.protocol.model.Claim;
+import sfo.testing.HostTest;
 
 @SideBySide
+@HostTest
 class ClaimFileTest {
     private static final String FILL = """
             for bytes in 16M 1M 64K 4K 1K; do

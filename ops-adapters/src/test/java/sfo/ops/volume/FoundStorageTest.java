@@ -22,6 +22,8 @@ import sfo.ops.exec.Exec;
 import sfo.protocol.control.Views.FoundView;
 import sfo.protocol.control.Views.StorageView;
 import sfo.protocol.model.Volume;
+import sfo.testing.HostTest;
+import sfo.testing.KernelSupport;
 
 /** On what DRBD 9.22's utilities and zfs-fuse print; the btrfs is a real one. */
 @Timeout(180)
@@ -141,10 +143,11 @@ class FoundStorageTest {
     }
 
     @Test
+    @HostTest
     void subvolumesAreFoundWhereTheyAreMountedAndSnapshotsAreNot() throws Exception {
         assumeTrue("root".equals(System.getProperty("user.name")), "needs root to mount");
         assumeTrue(Exec.find("mkfs.btrfs").isPresent(), "needs btrfs-progs");
-        assumeTrue(Files.readString(Path.of("/proc/filesystems")).contains("btrfs"), "needs btrfs in the kernel");
+        KernelSupport.assume(Files.readString(Path.of("/proc/filesystems")).contains("btrfs"), "btrfs");
         Path image = folder.resolve("img");
         try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
             file.setLength(256 << 20);

@@ -29,11 +29,13 @@ import sfo.ops.exec.Exec;
 import sfo.ops.exec.Tools;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
+import sfo.testing.HostTest;
 
 /** The mirror's own snapshots of an ext4, on real daemons, while a client writes. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ResourceLock("mounts")
 @SuppressWarnings("NullAway.Init")
+@HostTest
 class ImagesTest {
     private final Exec exec = new Exec();
     private MirrorRig rig;

@@ -32,10 +32,14 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.model.Volume.FileSystem;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.ImportedPool;
+import sfo.testing.HostTest;
+import sfo.testing.LongTest;
 
 /** The pool of a primary volume is imported under its claim, by a real zfs-fuse, and exported without a trace. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ResourceLock("mounts")
+@HostTest
+@LongTest
 class ImportedPoolTest extends CommandsContract<ImportedPool> {
     private static final String POOL = "g1.v1";
 

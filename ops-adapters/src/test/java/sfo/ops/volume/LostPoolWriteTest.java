@@ -17,7 +17,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import sfo.ops.ThisRun;
 import sfo.ops.api.Lack;
@@ -29,14 +28,14 @@ import sfo.protocol.model.Volume.FileSystem;
 import sfo.protocol.model.Volume.LinkLoss;
 import sfo.protocol.model.Volume.Mode;
 import sfo.protocol.plan.Resource.ImportedPool;
+import sfo.testing.HostTest;
+import sfo.testing.LongTest;
 
 /** I4 for a pool when both lose power: the replica lies on a disk that forgets what was not flushed. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ResourceLock("mounts")
-@EnabledIfSystemProperty(
-        named = "sfo.long",
-        matches = "true",
-        disabledReason = "it takes long: ./mvnw verify -Dsfo.long=true")
+@LongTest
+@HostTest
 class LostPoolWriteTest {
     private static final Claim FIRST = claim(1, "a");
 

@@ -28,10 +28,12 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.model.Volume.FileSystem;
 import sfo.protocol.model.Volume.LinkLoss;
 import sfo.protocol.model.Volume.Mode;
+import sfo.testing.HostTest;
 
 /** I4 when both lose power: the replica lies on a disk that forgets what was not flushed. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @SideBySide
+@HostTest
 class LostWriteTest {
     private static final Claim FIRST = claim(1, "a");
 

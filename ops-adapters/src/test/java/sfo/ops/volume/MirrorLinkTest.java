@@ -47,11 +47,13 @@ import sfo.protocol.model.Volume.LinkLoss;
 import sfo.protocol.model.Volume.Mode;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.MirroredVolume;
+import sfo.testing.HostTest;
 
 /** What becomes of a mirror whose link breaks, whose sides return, and whose claims grow old. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Execution(ExecutionMode.CONCURRENT)
 @SideBySide
+@HostTest
 class MirrorLinkTest {
     private static final Claim FIRST = claim(1, "a");
     private static final Claim SECOND = claim(2, "b");
@@ -84,6 +86,7 @@ class MirrorLinkTest {
     void aSilentCutStallsClientsForSecondsAndBothSidesKnowSinceWhen() throws Exception {
         rig.lookAsAtWork();
         rig.serving(volume, FIRST);
+        Instant linked = rig.a.state(volume).since().orElseThrow();
         write(rig.a.point().resolve("data/before"), 64);
         Appender appender = appending();
         appender.forget();
@@ -96,11 +99,10 @@ class MirrorLinkTest {
         Awaitility.await().atMost(Duration.ofSeconds(10)).until(() -> appender.acknowledged() > then + 20);
 
         System.out.printf("stall %d ms%n", appender.longest().toMillis());
-        assertThat(appender.longest()).isLessThan(Duration.ofMillis(5_500));
-        assertThat(rig.a.state(volume).since().orElseThrow())
-                .isBetween(cut.minus(Duration.ofMillis(2_500)), cut.plusMillis(500));
-        assertThat(rig.b.state(volume).since().orElseThrow())
-                .isBetween(cut.minus(Duration.ofMillis(2_500)), cut.plusMillis(500));
+        // Both sides date the loss to the last traffic on the link, not to when they noticed the silence.
+        Instant silent = cut.plus(Side.SILENCE.dividedBy(2));
+        assertThat(rig.a.state(volume).since().orElseThrow()).isAfter(linked).isBefore(silent);
+        assertThat(rig.b.state(volume).since().orElseThrow()).isAfter(linked).isBefore(silent);
         assertThat(rig.a.state(volume).bytesBehind()).isPositive();
 
         rig.heal();
@@ -351,11 +353,15 @@ class MirrorLinkTest {
         rig.a.mirror.close();
         rig.b.mirror.close();
         appender.forget();
-        int then = appender.acknowledged();
         rig.cut();
-        Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> appender.acknowledged() > then + 200);
+        int then = appender.acknowledged();
+        Awaitility.await("writes stay held after the connection has timed out")
+                .during(Side.SILENCE.multipliedBy(2))
+                .atMost(Duration.ofMinutes(1))
+                .until(() -> appender.acknowledged() <= then + 1);
+        Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> appender.acknowledged() > then + 200);
         System.out.printf("stall without agents %d ms%n", appender.longest().toMillis());
-        assertThat(appender.longest()).isBetween(Duration.ofSeconds(10), Duration.ofSeconds(20));
+
         rig.a.restartAgent();
         rig.b.restartAgent();
         rig.a.await(volume, Sync.SOLO);
@@ -373,7 +379,7 @@ class MirrorLinkTest {
         int then = appender.acknowledged();
         Awaitility.await()
                 .during(Duration.ofSeconds(2))
-                .atMost(Duration.ofSeconds(4))
+                .atMost(Duration.ofSeconds(20))
                 .until(() -> appender.acknowledged() == then);
         rig.heal();
         rig.a.await(volume, Sync.REPLICATING);

@@ -15,10 +15,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
+import sfo.testing.HostTest;
 
 /** I4 on real daemons: what a client's fsync acknowledged is on the other side. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ResourceLock("mounts")
+@HostTest
 class MirrorTest {
     private static final Claim FIRST = claim(1, "a");
     private static final Claim SECOND = claim(2, "b");

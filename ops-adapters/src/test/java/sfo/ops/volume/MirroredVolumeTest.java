@@ -20,10 +20,12 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.model.Volume.FileSystem;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.MirroredVolume;
+import sfo.testing.HostTest;
 
 /** a handed its volume over to b, which mirrors back to it: both are equal. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @SideBySide
+@HostTest
 class MirroredVolumeTest extends AdapterContract<MirroredVolume> {
     private static final Claim SECOND = claim(2, "b");
 

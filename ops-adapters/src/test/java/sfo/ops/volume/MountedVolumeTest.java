@@ -24,10 +24,12 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.model.Volume.FileSystem;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.MountedVolume;
+import sfo.testing.HostTest;
 
 /** The file system of a primary volume is mounted under its claim, and taken away without a trace. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ResourceLock("mounts")
+@HostTest
 class MountedVolumeTest extends CommandsContract<MountedVolume> {
     private MirrorRig rig;
     private Volume volume;

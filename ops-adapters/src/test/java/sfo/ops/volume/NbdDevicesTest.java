@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
+import sfo.testing.HostTest;
 
 /** On what kernel 6.1 shows of its NBD devices; {@code vm-testbed mirror} has real ones. */
 @Timeout(60)
@@ -115,6 +116,7 @@ class NbdDevicesTest {
 
     /** Else an fsync would be acknowledged that is on no disk. */
     @Test
+    @HostTest
     void aCoreDaemonOffersFlushesAndDurableWrites() throws Exception {
         assumeTrue(Exec.find(StorageDaemon.TOOL).isPresent(), "skipped: no " + StorageDaemon.TOOL);
         Call call = Call.within(Duration.ofSeconds(30));

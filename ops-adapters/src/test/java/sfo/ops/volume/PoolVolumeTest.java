@@ -28,10 +28,12 @@ import sfo.ops.autoservice.SnapshotVolume;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Tools;
 import sfo.protocol.model.Destination;
+import sfo.testing.HostTest;
 
 /** Snapshots, scrubs and streams of a real pool, by a real zfs-fuse, to another pool of the same host. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ResourceLock("mounts")
+@HostTest
 class PoolVolumeTest {
     private static final String RECORD = "a record that is told from all others ";
     /** Runs its words; what is to be received goes no further than that, which file $0 tells, and does not end. */

@@ -25,10 +25,12 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.model.Volume.FileSystem;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.PrimaryVolume;
+import sfo.testing.HostTest;
 
 /** A replica that lost its primary is promoted, and put back. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @SideBySide
+@HostTest
 class PrimaryVolumeTest extends CommandsContract<PrimaryVolume> {
     private MirrorRig rig;
     private Volume volume;

@@ -26,6 +26,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.PrimaryVolume;
+import sfo.testing.HostTest;
 
 /**
  * A disk with reservations, as {@code sg_persist} 1.46 of a and of b speaks of it. That a real one refuses writes is played by
@@ -366,6 +367,7 @@ class ReservationsTest {
     }
 
     @Test
+    @HostTest
     void whatIsNoScsiDiskKeepsNobodyOut() throws Exception {
         assumeTrue(Reservations.lacks().isEmpty(), "skipped: no sg_persist");
         assertThat(new Reservations(new Exec()).lacking(device, call()))

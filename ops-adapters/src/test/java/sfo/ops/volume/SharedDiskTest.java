@@ -24,10 +24,12 @@ import sfo.protocol.model.Volume.FileSystem;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.MountedVolume;
 import sfo.protocol.plan.Resource.PrimaryVolume;
+import sfo.testing.HostTest;
 
 /** Two appliances, a and b, reach one disk; each knows by itself whether it may mount it. */
 @Timeout(120)
 @ResourceLock("mounts")
+@HostTest
 class SharedDiskTest extends CommandsContract<PrimaryVolume> {
     @TempDir
     Path folder;

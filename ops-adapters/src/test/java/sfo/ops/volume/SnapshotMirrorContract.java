@@ -7,8 +7,6 @@ import static sfo.ops.volume.MirrorRig.GROUP;
 import static sfo.ops.volume.MirrorRig.claim;
 
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,10 +42,13 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.MirroredVolume;
 import sfo.protocol.plan.Resource.MountedVolume;
 import sfo.protocol.plan.Resource.PrimaryVolume;
+import sfo.testing.HostTest;
+import sfo.testing.Ports;
 
 /** Two appliances, a and b, each with a real pool of its own; a serves the volume, and b has its snapshots. */
 @Timeout(180)
 @ResourceLock("mounts")
+@HostTest
 abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
     static final Claim FIRST = claim(1, "a");
     static final Claim SECOND = claim(2, "b");
@@ -133,9 +134,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         folder = Files.createTempDirectory(home, "test");
         assumeTrue("root".equals(System.getProperty("user.name")), "needs root to mount");
         assumePossible();
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.2"))) {
-            port = free.getLocalPort();
-        }
+        port = Ports.reserve();
         a = new Appliance("a", "127.0.0.2");
         b = new Appliance("b", "127.0.0.3");
         a.promote(FIRST);

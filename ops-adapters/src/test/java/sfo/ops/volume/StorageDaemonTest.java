@@ -25,8 +25,11 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Native;
+import sfo.testing.HostTest;
+import sfo.testing.KernelSupport;
 
 @Timeout(60)
+@HostTest
 class StorageDaemonTest {
     private final Exec exec = new Exec();
 
@@ -86,7 +89,7 @@ class StorageDaemonTest {
     @Test
     void theKernelKnowsThatItIsPartOfADisk(@TempDir Path folder) throws Exception {
         assumeTrue(Exec.find(StorageDaemon.TOOL).isPresent(), "skipped: no " + StorageDaemon.TOOL);
-        assumeTrue(Native.startsDisks(true), "skipped: these tests lack CAP_SYS_RESOURCE");
+        KernelSupport.assume(Native.startsDisks(true), "CAP_SYS_RESOURCE to this process");
         Native.startsDisks(false);
         StorageDaemon daemon = new StorageDaemon(exec, folder, "core", event -> {});
         try {

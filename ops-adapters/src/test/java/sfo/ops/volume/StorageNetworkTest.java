@@ -27,11 +27,13 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 import sfo.protocol.model.Volume.FileSystem;
+import sfo.testing.HostTest;
 
 /** Who may speak to a mirror, and how much of the network a resync takes. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Execution(ExecutionMode.CONCURRENT)
 @SideBySide
+@HostTest
 class StorageNetworkTest {
     private static final Claim FIRST = claim(1, "a");
     private static final long LIMIT = 1 << 20;

@@ -32,10 +32,12 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
+import sfo.testing.HostTest;
 
 /** What a dataset has of its own as a volume, on a real zfs-fuse. */
 @Timeout(120)
 @ResourceLock("mounts")
+@HostTest
 class ZfsDatasetTest {
     private static final String HOME = "tank/home";
     private static final String KEPT = HOME + ".kept-1-a";

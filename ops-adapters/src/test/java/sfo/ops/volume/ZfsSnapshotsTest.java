@@ -29,8 +29,10 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource.MirroredVolume;
 import sfo.protocol.plan.Resource.MountedVolume;
 import sfo.protocol.plan.Resource.PrimaryVolume;
+import sfo.testing.LongTest;
 
 /** Each appliance has a pool of its own, of one zfs-fuse; or of the kernel's OpenZFS, on a machine of the testbed. */
+@LongTest
 class ZfsSnapshotsTest extends SnapshotMirrorContract {
     private static final boolean OPEN_ZFS = Boolean.getBoolean("sfo.testbed");
 
