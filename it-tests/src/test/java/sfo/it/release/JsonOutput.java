@@ -1,0 +1,52 @@
+package sfo.it.release;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import sfo.it.harness.Appliance;
+import sfo.it.harness.Pair;
+
+/** The shape of what the read-only commands print with {@code --json}. */
+final class JsonOutput {
+    private static final List<String> COMMANDS = List.of(
+            "status",
+            "members",
+            "group show web",
+            "check web",
+            "history",
+            "cdp show",
+            "share list",
+            "target list",
+            "auto list",
+            "backup list",
+            "backup verify",
+            "plugin list");
+
+    private JsonOutput() {}
+
+    /** One line for each field of a pair in the normal state: appliance, command, path and type. */
+    static Set<String> fields(Pair pair) {
+        Set<String> lines = new TreeSet<>();
+        COMMANDS.forEach(command -> add(pair.a, command, lines));
+        List.of("checkpoint show web", "backup now", "undo web").forEach(command -> add(pair.a, command, lines));
+        List.of("plan web", "failover web --dry-run").forEach(command -> add(pair.b, command, lines));
+        return lines;
+    }
+
+    private static void add(Appliance appliance, String command, Set<String> lines) {
+        add(
+                appliance.name() + ": " + command + " ",
+                appliance.sfo(command.split(" ")).json(),
+                lines);
+    }
+
+    private static void add(String path, JsonNode node, Set<String> lines) {
+        lines.add(path + " " + node.getNodeType());
+        if (node.isArray()) {
+            node.forEach(element -> add(path + "[]", element, lines));
+        } else if (!path.endsWith(".facts")) { // its keys are data
+            node.properties().forEach(field -> add(path + "." + field.getKey(), field.getValue(), lines));
+        }
+    }
+}

@@ -1,0 +1,51 @@
+package sfo.it.release;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import sfo.agent.demo.Lab;
+import sfo.agent.demo.NamespaceLab;
+import sfo.agent.demo.Sfo;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+
+/** A built checkout of a released commit. */
+record Release(Path checkout) {
+    static final String COMMIT = "07dbb01";
+    static final Path FIXTURES = Path.of("releases", COMMIT);
+
+    static Release build() throws HostException {
+        return new Release(Path.of(
+                run(List.of(Path.of("bin/build-release").toAbsolutePath().toString(), COMMIT))
+                        .strip()));
+    }
+
+    static String run(List<String> argv) throws HostException {
+        return new Exec().need(Call.within(Duration.ofMinutes(10)), argv, "");
+    }
+
+    Path launcher() {
+        return checkout.resolve("agent/bin/sfo");
+    }
+
+    void powerOn(NamespaceLab lab, String appliance) throws IOException {
+        lab.boot(appliance);
+        lab.startAgent(appliance, launcher());
+    }
+
+    /** Starts this release on both appliances, with a mirrored volume that a serves by NFS and SMB. */
+    void serve(NamespaceLab lab) throws IOException {
+        Duration limit = Duration.ofMinutes(2);
+        Sfo sfo = new Sfo(lab);
+        powerOn(lab, "a");
+        powerOn(lab, "b");
+        sfo.createGroup(limit);
+        for (List<String> command : lab.served().subList(1, lab.served().size())) {
+            sfo.must("a", command.toArray(String[]::new));
+        }
+        sfo.awaitMirrors("a", "b", limit);
+        sfo.awaitDone("b", limit, "check", Lab.GROUP);
+    }
+}
