@@ -50,7 +50,8 @@ for nic in 0 1; do
     ip link set "eth$nic" up
 done
 # a command line for the testbed, and the agent's control socket; what is left running keeps no connection
-printf '#!/bin/sh\ntyped=$(cat)\nexec /bin/sh -c "$typed" </dev/null 3>&- 4>&- 5>&- 6>&- 7>&- 8>&- 9>&-\n' >/run/typed
+# The exit code is always 0, because socat discards pending output when its child fails.
+printf '#!/bin/sh\ntyped=$(cat)\n/bin/sh -c "$typed" </dev/null 3>&- 4>&- 5>&- 6>&- 7>&- 8>&- 9>&-\nexit 0\n' >/run/typed
 chmod 755 /run/typed
 socat -t 900 TCP-LISTEN:7000,fork,reuseaddr EXEC:/run/typed,stderr &
 socat -t 900 TCP-LISTEN:7001,fork,reuseaddr "UNIX-CONNECT:$(sed -n 's/^ *socket = "\(.*\)"/\1/p' "$home/sfo.conf")" &
