@@ -231,6 +231,9 @@ final class Assessor {
         around.host()
                 .taken(group, Call.within(LOOK))
                 .forEach(it -> taken.add(ReadinessRules.taken(it.what(), it.mend())));
+        for (Volume volume : group.volumes()) {
+            taken.addAll(around.host().mirror().findings(group.name(), volume, Call.within(LOOK)));
+        }
         Optional<String> flaw = newest.inventory().isPresent() || (ask.given() && newest.lacksGroup())
                 ? Optional.empty()
                 : Optional.of(newest.flaw());

@@ -8,6 +8,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Reason;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource;
@@ -38,6 +39,14 @@ public interface Mirror {
     default Found reach(String group, Volume volume, Call call) throws HostException {
         return new Found(
                 state(group, volume, call), volume.shared().map(disk -> "nothing here reserves disks for one host"));
+    }
+
+    /**
+     * Problems of the volume on this appliance that its state does not show. They are reported by {@code sfo check} and
+     * weighed before a failover, so this must be quick and change nothing.
+     */
+    default List<Reason> findings(String group, Volume volume, Call call) throws HostException {
+        return List.of();
     }
 
     /** Makes the backing (a sparse file of the volume's size; a device must be large enough) and the record NEW. */

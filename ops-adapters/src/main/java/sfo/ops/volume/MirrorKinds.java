@@ -11,6 +11,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Reason;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Facts;
@@ -156,6 +157,11 @@ public final class MirrorKinds implements Mirror {
     @Override
     public Found reach(String group, Volume volume, Call call) throws HostException {
         return of(volume).reach(group, volume, call);
+    }
+
+    @Override
+    public List<Reason> findings(String group, Volume volume, Call call) throws HostException {
+        return of(volume).findings(group, volume, call);
     }
 
     @Override
