@@ -58,7 +58,8 @@ final class NfsConf {
 
     /**
      * Scope and owner are the group's name, not the host's: clients that reclaim on another appliance find the server
-     * that they left. The file-system id is the group's and the share's, so that handles stay valid.
+     * that they left. {@code Filesystem_Id} keeps the fsid attribute stable. It does not affect file handles, which
+     * contain the ID of the underlying file system and so stay valid only on a block-level replica.
      */
     static String render(NfsServer server) throws HostException {
         ShareFolders.distinct(server.shares());

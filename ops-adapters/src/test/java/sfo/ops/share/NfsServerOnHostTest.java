@@ -30,12 +30,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.AdapterContract;
+import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.AnsweringShares;
 import sfo.protocol.plan.Resource.NfsServer;
 import sfo.testing.HostTest;
+import sfo.testing.KernelSupport;
 
 /** The group's NFS-Ganesha in a group host, with libnfs clients on the other end of the wire. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -195,6 +197,37 @@ class NfsServerOnHostTest extends AdapterContract<NfsServer> {
         }
         await().atMost(Duration.ofSeconds(NfsConf.GRACE + 10L))
                 .until(() -> lab.client("nfs-cat", url("one/hello", 4)).ok());
+    }
+
+    /** The behaviour behind the warning NFS-REMOUNT-NEEDED. */
+    @Test
+    void aHandleGoesStaleOnABtrfsSnapshotReplicaUntilTheClientRemounts() throws Exception {
+        GroupHostLab.assumeHost("mkfs.btrfs", "btrfs");
+        KernelSupport.assume(Files.readString(Path.of("/proc/filesystems")).contains("btrfs"), "btrfs");
+        NfsServer server = server(nfs("one", 1, "one"));
+        try {
+            shell("for p in p1 p2; do truncate -s 256M $p.img; mkfs.btrfs -q $p.img; mkdir $p; mount $p.img $p; done");
+            shell("btrfs subvolume create p1/tank; cp -a vol/one p1/tank; mount --bind p1/tank vol");
+            adapter("a").apply(server, call());
+            lab.open();
+            try (Handle handle = new Handle("one/disk")) {
+                assertThat(handle.ask("read 0 4096")).contains("read 4096/4096");
+                lab.shut();
+                adapter("a").revert(server, Facts.NOTHING, call());
+                shell("btrfs subvolume snapshot -r p1/tank p1/s; btrfs send p1/s | btrfs receive p2");
+                shell("btrfs subvolume snapshot p2/s p2/tank; umount -l vol p1; mount --bind p2/tank vol");
+                adapter("b").apply(server, call());
+                lab.open();
+                assertThat(handle.ask("read 0 4096")).contains("NFS3ERR_STALE");
+                assertThat(lab.client("nfs-cat", url("one/hello", 3)).out()).isEqualTo("hello from one");
+            }
+        } finally {
+            shell("for m in vol p1 p2; do if mountpoint -q $m; then umount -l $m; fi; done");
+        }
+    }
+
+    private void shell(String script) throws HostException {
+        lab.exec.need(call(), "sh", "-ec", "cd \"$0\"; " + script, dir.toString());
     }
 
     @Override
