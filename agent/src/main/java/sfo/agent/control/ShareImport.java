@@ -4,7 +4,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -70,12 +72,11 @@ final class ShareImport extends Verb {
     Answer run() {
         GroupDefinition definition = known(Names.name("group", group));
         List<Root> places = places(definition);
-        List<Import.Item> items = new ArrayList<>();
+        List<Import.Item> items;
         try {
-            for (String file : files) {
-                Path path = session().console.folder().resolve(file);
-                items.addAll(SettingsFile.read(path, new Exec(), Call.within(LIMIT)));
-            }
+            List<Path> paths =
+                    files.stream().map(session().console.folder()::resolve).toList();
+            items = SettingsFile.read(paths, new Exec(), Call.within(LIMIT));
         } catch (HostException e) {
             return Answer.refused("nothing was imported: " + e.getMessage(), List.of());
         }
@@ -131,12 +132,17 @@ final class ShareImport extends Verb {
     String render(Object body) {
         Import.View view = (Import.View) body;
         Table taken = new Table("");
+        Map<String, List<String>> warned = new LinkedHashMap<>();
         Table left = new Table("");
         if (!view.shares().isEmpty()) {
             taken.row("WAS", "SHARE", "TYPE", "VOLUME", "PATH", "ACCESS", "CLIENTS");
         }
         for (Import.Taken one : view.shares()) {
             ShareVerbs.row(taken, one.path(), one.share().as(1));
+            for (String warning : one.warnings()) {
+                warned.computeIfAbsent(warning, key -> new ArrayList<>())
+                        .add(one.share().name());
+            }
             if (!one.lost().isEmpty()) {
                 left.row(one.share().name(), "taken without " + String.join("; ", one.lost()));
             }
@@ -145,6 +151,10 @@ final class ShareImport extends Verb {
         int width = session().console.width();
         String rest = left.text(width);
         String title = "\nNot carried over; a share can be made by hand, too: sfo share create\n";
-        return taken.text(width) + (rest.isEmpty() ? "" : title + rest);
+        Table warnings = new Table("");
+        warned.forEach((warning, shares) -> warnings.row("warning:", String.join(", ", shares) + ": " + warning));
+        return taken.text(width)
+                + (warned.isEmpty() ? "" : "\n" + warnings.text(width))
+                + (rest.isEmpty() ? "" : title + rest);
     }
 }

@@ -92,7 +92,7 @@ final class ShareVerbs extends Menu {
             footer = {
                 "",
                 "Examples:",
-                "  sfo share create g1 docs --smb --volume tank",
+                "  sfo share create g1 docs --smb --volume tank --path docs",
                 "  sfo share create g1 build --nfs --volume tank --path build --client 10.77.0.0/24 --read-only"
             })
     static final class Create extends OnShare {
@@ -175,7 +175,7 @@ final class ShareVerbs extends Menu {
                 share.volume(),
                 share.path().isEmpty() ? "data" : share.path(),
                 (share.readOnly() ? "read" : "read-write") + (share.guest() ? ",guest" : ""),
-                share.clients().isEmpty() ? "everyone" : String.join(" ", share.clients()));
+                ShareAccess.describe(share));
     }
 
     @Command(

@@ -51,6 +51,7 @@ public final class ImportRules {
         List<Import.Taken> taken = new ArrayList<>();
         List<Import.Skipped> skipped = new ArrayList<>();
         Set<String> names = d.shares().stream().map(ImportRules::key).collect(Collectors.toCollection(HashSet::new));
+        ImportWarnings warnings = new ImportWarnings(d, items);
         for (Import.Item item : items) {
             if (item instanceof Import.Skipped skip) {
                 skipped.add(skip);
@@ -67,7 +68,7 @@ public final class ImportRules {
                     if (!names.add(key(share.as(1)))) {
                         throw new Invalid("name", share.name(), "one that no " + share.protocol() + " share has yet");
                     }
-                    taken.add(new Import.Taken(found.file(), found.path(), share, found.lost()));
+                    taken.add(new Import.Taken(found.file(), found.path(), share, found.lost(), warnings.of(found)));
                 } catch (Invalid e) {
                     String what = found.name().isEmpty() ? found.path() : found.name();
                     skipped.add(new Import.Skipped(found.file(), what, String.valueOf(e.getMessage())));

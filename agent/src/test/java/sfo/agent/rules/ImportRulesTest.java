@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -13,6 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import sfo.agent.rules.ImportRules.Root;
 import sfo.protocol.control.Import;
 import sfo.protocol.control.Requests;
+import sfo.protocol.model.Domain;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Share.Protocol;
@@ -94,6 +96,25 @@ class ImportRulesTest {
     @ValueSource(strings = {"srv=tank", "/srv", "/srv=tank:../x"})
     void aRootThatIsNoneIsNamed(String text) {
         assertThatThrownBy(() -> Root.parse(text)).isInstanceOf(Invalid.class).hasMessageContaining("expected");
+    }
+
+    @Test
+    void warnsWhenAnExportExposesARefusedOne() {
+        Import.View view = decided(
+                found(Protocol.NFS, "", "/srv/a"),
+                found(Protocol.NFS, "", "/srv/a/same"),
+                new Import.Skipped("f", "/srv/a/secret", "Kerberos"),
+                new Import.Skipped("f", "/srv/ab", "Kerberos"));
+        assertThat(view.shares().get(0).warnings()).singleElement().asString().contains("/srv/a/secret");
+    }
+
+    @Test
+    void warnsWhenAllUsersOfTheGroupsDomainCanConnect() {
+        GroupDefinition joined =
+                GROUP.withDomain(Optional.of(new Domain("CORP.EXAMPLE.COM", "CORP", List.of("10.0.0.2"))));
+        Import.View view =
+                ImportRules.decided(joined, ROOTS, List.of(found(Protocol.SMB, "a", "/srv/a")), share -> true);
+        assertThat(view.shares().get(0).warnings()).singleElement().asString().contains("Every user of domain");
     }
 
     private static Import.View decided(Import.Item... items) {

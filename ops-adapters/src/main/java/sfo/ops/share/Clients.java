@@ -3,7 +3,6 @@ package sfo.ops.share;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import sfo.protocol.model.Cidr;
@@ -11,7 +10,7 @@ import sfo.protocol.model.Invalid;
 
 /** Who may come, from the words of other servers' settings to those of a share. */
 final class Clients {
-    private static final Set<String> EVERYONE = Set.of("*", "all", "0.0.0.0/0");
+    private static final Set<String> EVERYONE = Set.of("*", "0.0.0.0/0");
 
     private Clients() {}
 
@@ -21,11 +20,14 @@ final class Clients {
      * @param lost is told the others: names of hosts, patterns, netgroups
      * @throws Invalid if there are only others, since a share without clients is everyone's
      */
-    static List<String> of(Collection<String> words, Collection<String> lost) {
+    static List<String> of(Collection<String> words, Collection<String> lost, Collection<String> warnings) {
         List<String> addresses = new ArrayList<>();
         List<String> others = new ArrayList<>();
         for (String word : words) {
-            if (EVERYONE.contains(word.toLowerCase(Locale.ROOT))) {
+            if (isEveryone(word)) {
+                if (!words.contains("*")) {
+                    warnings.add(word + " is imported as everyone, which includes IPv6 clients.");
+                }
                 return List.of();
             }
             address(word).ifPresentOrElse(addresses::add, () -> others.add("client " + word));
@@ -40,15 +42,19 @@ final class Clients {
         return addresses.stream().distinct().toList();
     }
 
-    private static Optional<String> address(String word) {
+    static boolean isEveryone(String word) {
+        return EVERYONE.contains(word);
+    }
+
+    /** Whether a server that listens on this address or interface is reachable only from its own host. */
+    static boolean isLoopback(String word) {
+        return word.matches("lo|localhost|127\\..*|::1(/128)?");
+    }
+
+    static Optional<String> address(String word) {
         try {
             if (word.equals("localhost")) {
                 return Optional.of("127.0.0.1");
-            }
-            if (word.matches("(\\d{1,3}\\.){1,3}")) { // how Samba's addresses begin
-                int octets = word.split("\\.").length;
-                return Optional.of(Cidr.parse(word + "0.".repeat(3 - octets) + "0/" + 8 * octets)
-                        .toString());
             }
             int slash = word.indexOf('/');
             return Optional.of(

@@ -1,5 +1,6 @@
 package sfo.ops.share;
 
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +18,8 @@ import sfo.protocol.model.Share;
  */
 record NfsGrant(String client, boolean readOnly, Map<String, String> options, List<String> lost) {
     /** @throws Invalid if one client may what another may not: a share has one set of rights, and nobody gets more than before */
-    static Import.Found share(String file, String name, String path, List<NfsGrant> grants) {
+    static Import.Found share(
+            String file, String name, String path, List<NfsGrant> grants, List<String> sourceWarnings) {
         String folder = SettingsFile.folder(path);
         NfsGrant first = grants.get(0);
         Set<String> lost = new LinkedHashSet<>();
@@ -28,7 +30,8 @@ record NfsGrant(String client, boolean readOnly, Map<String, String> options, Li
             }
             lost.addAll(grant.lost);
         }
-        List<String> clients = Clients.of(grants.stream().map(NfsGrant::client).toList(), lost);
+        List<String> warnings = new ArrayList<>(sourceWarnings);
+        List<String> clients = Clients.of(grants.stream().map(NfsGrant::client).toList(), lost, warnings);
         return new Import.Found(
                 file,
                 Share.Protocol.NFS,
@@ -38,6 +41,7 @@ record NfsGrant(String client, boolean readOnly, Map<String, String> options, Li
                 false,
                 clients,
                 first.options,
-                List.copyOf(lost));
+                List.copyOf(lost),
+                List.copyOf(warnings));
     }
 }

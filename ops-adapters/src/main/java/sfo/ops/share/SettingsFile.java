@@ -1,10 +1,10 @@
 package sfo.ops.share;
 
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import sfo.ops.api.Call;
@@ -15,8 +15,9 @@ import sfo.protocol.model.Invalid;
 
 /** Settings of another server as the shares that are in them. Which server's a file is, its content tells. */
 public final class SettingsFile {
-    private static final int MOST_KIB = 512;
-    private static final Pattern GANESHA = Pattern.compile("(?im)^[ \\t]*+(export\\s*+\\{|%include\\s)");
+    private static final Pattern GANESHA =
+            Pattern.compile("(?im)^[ \\t]*+(\\w++(\\s|#.*+)*+\\{|%(include|dir|url)\\s)");
+    private static final Pattern SAMBA = Pattern.compile("(?im)^[ \\t]*+(\\[|include[ \\t]*+=)");
 
     private SettingsFile() {}
 
@@ -25,38 +26,63 @@ public final class SettingsFile {
      * @throws HostException if Samba's own reader is missing or does not end
      */
     public static List<Import.Item> read(Path file, Exec exec, Call call) throws HostException {
-        String text = text(file);
-        Optional<String> first = text.lines()
-                .map(String::strip)
-                .filter(line -> !line.isEmpty() && !line.startsWith("#") && !line.startsWith(";"))
-                .findFirst();
-        if (first.isEmpty()) {
-            return List.of(new Import.Skipped(file.toString(), file.toString(), "nothing is in it but comments"));
-        }
-        if (first.get().startsWith("/") || first.get().startsWith("\"")) {
-            return ExportsReader.items(file.toString(), text);
-        }
-        if (text.lines().anyMatch(line -> line.strip().startsWith("["))) {
-            return SmbConfReader.items(file.toString(), exec, call);
-        }
-        if (GANESHA.matcher(text).find()) {
-            return GaneshaReader.items(file.toString(), text);
-        }
-        throw new Invalid(
-                "file",
-                file,
-                "smb.conf ([NAME] above each share), exports (/PATH CLIENT(OPTION,...)) or ganesha.conf (EXPORT { ... })");
+        return read(List.of(file), exec, call);
     }
 
-    private static String text(Path file) {
-        try {
-            if (!Files.isRegularFile(file) || Files.size(file) > MOST_KIB << 10) {
-                throw new Invalid("file", file, "a file that is there, of at most " + MOST_KIB + " KiB");
+    /**
+     * Reads files together, so that the defaults in one apply to the shares in another. A file that another one
+     * includes is read only at that position.
+     *
+     * @throws Invalid if a file is unreadable, malformed or of an unknown format, or the files' defaults conflict
+     * @throws HostException if testparm is missing or times out
+     */
+    public static List<Import.Item> read(List<Path> files, Exec exec, Call call) throws HostException {
+        SourceFiles sources = new SourceFiles(files);
+        List<Import.Item> items = new ArrayList<>();
+        Map<Path, String> exports = new LinkedHashMap<>();
+        List<SmbSource> samba = new ArrayList<>();
+        List<GaneshaSource> ganesha = new ArrayList<>();
+        List<Path> unknown = new ArrayList<>();
+        for (Path file : sources.named()) {
+            String text = SourceFiles.text(file);
+            Optional<String> first = text.lines()
+                    .map(String::strip)
+                    .filter(line -> !line.isEmpty() && !line.startsWith("#") && !line.startsWith(";"))
+                    .findFirst();
+            if (first.isEmpty()) {
+                items.add(new Import.Skipped(file.toString(), file.toString(), "nothing is in it but comments"));
+            } else if (first.get().startsWith("/") || first.get().startsWith("\"")) {
+                exports.put(file, text);
+            } else if (SAMBA.matcher(text).find()) {
+                samba.add(new SmbSource(file, text, sources));
+            } else if (GANESHA.matcher(text).find()) {
+                ganesha.add(new GaneshaSource(file, text, sources));
+            } else {
+                unknown.add(file);
             }
-            return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
-        } catch (IOException e) {
-            throw new Invalid("file", file, "one that the agent can read (" + e + ")");
         }
+        samba.removeIf(source -> sources.wasIncluded(source.file()));
+        ganesha.removeIf(source -> sources.wasIncluded(source.file()));
+        unknown.removeIf(sources::wasIncluded);
+        if (!unknown.isEmpty()) {
+            throw new Invalid(
+                    "file",
+                    unknown.get(0),
+                    "smb.conf ([NAME] above each share), exports (/PATH CLIENT(OPTION,...)) or ganesha.conf (EXPORT { ... })");
+        }
+        items.addAll(ExportsReader.items(exports));
+        items.addAll(GaneshaReader.items(ganesha));
+        items.addAll(SmbConfReader.items(samba, exec, call));
+        return items;
+    }
+
+    /** The refusal of a share because of a restriction that cannot be imported. */
+    static Invalid unsupported(String key, String value, String consequence) {
+        return new Invalid(
+                key,
+                value,
+                "a setting that the group's server can enforce: " + consequence
+                        + ". To import the share without it, remove the setting from a copy of the file");
     }
 
     /** @throws Invalid unless it is the whole path of a folder, and can stand in the settings of a group's server */

@@ -10,45 +10,51 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.zip.CRC32;
 import sfo.ops.api.HostException;
 import sfo.ops.share.GroupServers.Server;
 import sfo.protocol.model.Share;
+import sfo.protocol.model.ShareOptions;
 import sfo.protocol.plan.Resource.SmbServer;
 
 /** Renders a group's smb.conf: the same text from the same server on every host, but for the agent's run folder. */
 final class SmbConf {
     /** Settings of a share that can't reach beyond it: no commands, no modules, no other paths. */
-    static final Set<String> OPTIONS = Set.of(
-            "access based share enum",
-            "browseable",
-            "case sensitive",
-            "comment",
-            "create mask",
-            "directory mask",
-            "force create mode",
-            "force directory mode",
-            "force group",
-            "force user",
-            "guest only",
-            "hide dot files",
-            "hide unreadable",
-            "hosts deny",
-            "inherit acls",
-            "inherit owner",
-            "inherit permissions",
-            "invalid users",
-            "level2 oplocks",
-            "map acl inherit",
-            "max connections",
-            "oplocks",
-            "read list",
-            "smb encrypt",
-            "store dos attributes",
-            "strict locking",
-            "valid users",
-            "veto files",
-            "write list");
+    static final Set<String> OPTIONS = Stream.concat(
+                    ShareOptions.ADDED_AFTER_FIRST_RELEASE.stream(),
+                    Stream.of(
+                            "access based share enum",
+                            "browseable",
+                            "case sensitive",
+                            "comment",
+                            "create mask",
+                            "directory mask",
+                            "force create mode",
+                            "force directory mode",
+                            "force group",
+                            "force user",
+                            "guest only",
+                            "hide dot files",
+                            "hide unreadable",
+                            "hosts deny",
+                            "inherit acls",
+                            "inherit owner",
+                            "inherit permissions",
+                            "invalid users",
+                            "level2 oplocks",
+                            "map acl inherit",
+                            "max connections",
+                            "oplocks",
+                            "read list",
+                            "smb encrypt",
+                            "store dos attributes",
+                            "strict locking",
+                            "valid users",
+                            "veto files",
+                            "write list"))
+            .collect(Collectors.toUnmodifiableSet());
 
     /** Names that mean something else than a share to Samba. */
     static final Set<String> RESERVED = Set.of("global", "homes", "printers", "ipc");

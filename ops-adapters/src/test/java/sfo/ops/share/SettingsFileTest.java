@@ -104,7 +104,7 @@ class SettingsFileTest {
         assertThat(why.get("/srv/ceph")).contains("CEPH");
         assertThat(why.get("/srv/but-one")).contains("can't keep out one");
         assertThat(why.get("/srv/nobody")).contains("RO or RW");
-        assertThat(why).containsKeys("NFS_CORE_PARAM", "%include \"/etc/ganesha/more.conf\"");
+        assertThat(why).containsKey("NFS_CORE_PARAM, LOG");
     }
 
     @Test
@@ -141,7 +141,7 @@ class SettingsFileTest {
         Import.Found open = share(items, "/srv/open");
         assertThat(open.guest()).isTrue();
         assertThat(open.readOnly()).isTrue();
-        assertThat(open.clients()).isEmpty();
+        assertThat(open.clients()).as("the global list still applies").isEqualTo(docs.clients());
 
         Map<String, String> why = skipped(items);
         assertThat(why.get("[homes]")).contains("homes");

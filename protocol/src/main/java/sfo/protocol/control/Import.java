@@ -1,5 +1,7 @@
 package sfo.protocol.control;
 
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import java.util.List;
 import java.util.Map;
 import sfo.protocol.model.Share;
@@ -18,6 +20,7 @@ public final class Import {
      * @param path absolute, on the host that served it
      * @param options in the words of {@link Share#options}
      * @param lost settings that a group's server does not take, as they were written
+     * @param warnings how access to the imported share differs from access to the original
      */
     public record Found(
             String file,
@@ -28,14 +31,39 @@ public final class Import {
             boolean guest,
             List<String> clients,
             Map<String, String> options,
-            List<String> lost)
-            implements Item {}
+            List<String> lost,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) List<String> warnings)
+            implements Item {
+        /** A share without warnings. */
+        public Found(
+                String file,
+                Share.Protocol protocol,
+                String name,
+                String path,
+                boolean readOnly,
+                boolean guest,
+                List<String> clients,
+                Map<String, String> options,
+                List<String> lost) {
+            this(file, protocol, name, path, readOnly, guest, clients, options, lost, List.of());
+        }
+    }
 
     /** @param why with what to type, where that helps */
     public record Skipped(String file, String what, String why) implements Item {}
 
     /** @param path where it was, on the host that served it */
-    public record Taken(String file, String path, Requests.NewShare share, List<String> lost) {}
+    public record Taken(
+            String file,
+            String path,
+            Requests.NewShare share,
+            List<String> lost,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) List<String> warnings) {
+        /** A share without warnings. */
+        public Taken(String file, String path, Requests.NewShare share, List<String> lost) {
+            this(file, path, share, lost, List.of());
+        }
+    }
 
     /** What {@code sfo share import} would do, or did. */
     public record View(String group, List<Taken> shares, List<Skipped> skipped) {}
