@@ -200,8 +200,10 @@ class AutoIT {
             if (!name.equals("h-tier")) {
                 onA("auto run demo " + name);
             }
+            if (name.equals("h-sync")) {
+                assertThat(inside("a", "diff -r " + VOLUME + "/data " + vault)).isEmpty();
+            }
         }
-        assertThat(inside("a", "diff -r " + VOLUME + "/data " + vault)).isEmpty();
         onA("auto run demo h-tier");
         inside("a", "cd " + moved + " && sha256sum --check --quiet " + archive.resolve("sums"));
         assertThat(inside("a", "ls " + VOLUME + "/data")).doesNotContain(".bin");
