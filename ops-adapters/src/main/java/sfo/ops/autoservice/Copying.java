@@ -8,13 +8,13 @@ import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
@@ -31,10 +31,9 @@ final class Copying {
     private static final List<String> OWN = List.of(".sfo", SnapshotVolume.FOLDER);
     /** Disks of initiators: a copy in the midst of their writes is of no use. */
     private static final String LUNS = "luns";
-    /** What rsync says when a file went while it was copied. */
-    private static final int VANISHED = 24;
 
-    private static final int LONGEST = 400;
+    private static final List<String> OWN_AND_LUNS =
+            Stream.concat(OWN.stream(), Stream.of(LUNS)).toList();
 
     private final Exec exec;
     private final Place place;
@@ -92,19 +91,16 @@ final class Copying {
         }
     }
 
-    private List<String> rsync(Destination to, String... more) {
-        List<String> argv = new ArrayList<>(List.of("rsync", "--archive", "--hard-links", "--one-file-system"));
-        argv.addAll(List.of("--fsync", "--8-bit-output", "--timeout=300"));
-        if (place.keepsOwners()) {
-            argv.addAll(List.of("--numeric-ids", "--acls", "--xattrs"));
+    private SourceTree tree(String group, AutoService service, Call call) throws HostException {
+        Path source = source(group, service);
+        Optional<SnapshotVolume> volume = place.snapshots(group, service.volume());
+        try {
+            Path directory = place.root(group, service.volume()).toRealPath().relativize(source.toRealPath());
+            return new SourceTree(
+                    directory.toString(), volume.isPresent() ? volume.get().children(call) : List.of());
+        } catch (IOException e) {
+            throw new HostException("cannot resolve " + source + ": " + e.getMessage(), e);
         }
-        if (to.kind() == Destination.Kind.DAEMON) {
-            argv.add("--contimeout=15");
-        } else if (to.host().isPresent()) {
-            argv.add("--rsh=" + String.join(" ", SnapshotVolume.SSH));
-        }
-        argv.addAll(List.of(more));
-        return argv;
     }
 
     /** Where there are snapshots, the copy is of one moment. */
@@ -114,48 +110,76 @@ final class Copying {
         SnapshotVolume volume = place.snapshots(group, service.volume()).orElse(null);
         Path folder = volume == null ? null : volume.folder(moment).orElse(null);
         if (volume == null || folder == null) {
-            return sync(service, source(group, service), List.of("/" + LUNS), call);
+            return sync(service, source(group, service), tree(group, service, call), OWN_AND_LUNS, call);
         }
         if (Files.exists(folder)) {
             volume.remove(moment, call); // of a run that was cut off
         }
         volume.take(moment, call);
         try {
-            return sync(service, folder.resolve(service.path()), List.of(), call);
+            return sync(service, folder.resolve(service.path()), tree(group, service, call), OWN, call);
         } finally {
             volume.remove(moment, call);
         }
     }
 
-    private String sync(AutoService service, Path from, List<String> without, Call call) throws HostException {
+    private String sync(AutoService service, Path from, SourceTree tree, List<String> excluded, Call call)
+            throws HostException {
+        tree.requireVisible(excluded);
         Destination to = Destination.parse(service.destination());
-        List<String> argv = rsync(to, "--stats");
-        if (service.deletes()) {
-            argv.add("--delete-after");
+        Rsync rsync = new Rsync(exec, to, place.keepsOwners());
+        List<String> children = tree.below(excluded);
+        long files = 0;
+        long bytes = 0;
+        for (String start : Stream.concat(Stream.of(""), children.stream()).toList()) {
+            List<String> argv = new ArrayList<>(List.of("--stats", "--8-bit-output"));
+            if (service.deletes()) {
+                argv.add("--delete-after");
+            }
+            excluded.forEach(own -> argv.add("--exclude=/" + own));
+            children.stream()
+                    .filter(child -> SourceTree.contains(start, child) && !child.equals(start))
+                    .forEach(child -> argv.add(Rsync.exclude(child)));
+            argv.addAll(
+                    start.isEmpty()
+                            ? List.of("--", from + "/")
+                            : List.of("--relative", "--", from + "/./" + start + "/"));
+            argv.add(to.text() + "/");
+            String stats = rsync.run(argv, call);
+            files += number(stats, "Number of (?:regular )?files transferred");
+            bytes += number(stats, "Total transferred file size");
         }
-        OWN.forEach(own -> argv.add("--exclude=/" + own));
-        without.forEach(own -> argv.add("--exclude=" + own));
-        argv.addAll(List.of("--", from + "/", to.text() + "/"));
-        String said = run(argv, "", call).out();
-        return number(said, "Number of regular files transferred:") + " files copied, "
-                + number(said, "Total transferred file size:") + " bytes";
+        if (!rsync.fsyncs() && to.host().isEmpty()) {
+            run(List.of("sync", "-f", to.text()), "", call);
+        }
+        return files + " files copied, " + bytes + " bytes";
     }
 
-    private static String number(String said, String what) {
-        return said.lines()
-                .filter(line -> line.startsWith(what))
-                .map(line -> line.substring(what.length()).replaceAll("[^0-9]", ""))
-                .findFirst()
-                .orElse("?");
+    private static long number(String stats, String label) throws HostException {
+        Matcher line = Pattern.compile("(?m)^" + label + ": (\\d[\\d,.]*)").matcher(stats);
+        if (!line.find()) {
+            throw new HostException("rsync --stats printed no transfer totals: " + stats.strip());
+        }
+        return Long.parseLong(line.group(1).replaceAll("[,.]", ""));
     }
 
     List<Seen> candidates(String group, AutoService service, Predicate<Seen> fits, int most, Call call)
             throws HostException {
         check(group, service);
         Path root = place.root(group, service.volume());
-        List<String> argv =
-                new ArrayList<>(List.of("find", source(group, service).toString(), "-xdev", "("));
-        for (String own : List.of(OWN.get(0), OWN.get(1), LUNS)) {
+        String source = source(group, service).toString();
+        SourceTree tree = tree(group, service, call);
+        List<String> argv = new ArrayList<>(List.of("find", source));
+        for (String child : tree.below(List.of())) {
+            String path = tree.directory().isEmpty() ? child : tree.directory() + "/" + child;
+            // Files cannot be moved out of a read-only child, such as a snapshot.
+            if (OWN_AND_LUNS.stream().noneMatch(own -> SourceTree.contains(own, path))
+                    && exec.run(call, "test", "-w", source + "/" + child).ok()) {
+                argv.add(source + "/" + child);
+            }
+        }
+        argv.addAll(List.of("-xdev", "("));
+        for (String own : OWN_AND_LUNS) {
             argv.addAll(List.of("-path", root.resolve(own).toString(), "-o"));
         }
         argv.addAll(List.of("-false", ")", "-prune", "-o", "-type", "f"));
@@ -169,9 +193,9 @@ final class Copying {
             // a list of all files may be longer than what a command may say
             Path list = Files.createTempFile("sfo-tier-", ".list");
             try {
-                argv.addAll(List.of("-fprintf", list.toString(), "%s %T@ %P\\0"));
+                argv.addAll(List.of("-fprintf", list.toString(), "%s %T@ %p\\0"));
                 run(argv, "", call);
-                return read(list, fits, most);
+                return read(list, source, fits, most);
             } finally {
                 Files.delete(list);
             }
@@ -180,7 +204,7 @@ final class Copying {
         }
     }
 
-    private static List<Seen> read(Path list, Predicate<Seen> fits, int most) throws IOException {
+    private static List<Seen> read(Path list, String source, Predicate<Seen> fits, int most) throws IOException {
         List<Seen> found = new ArrayList<>();
         StringBuilder entry = new StringBuilder();
         try (BufferedReader reader = new BufferedReader(
@@ -189,7 +213,11 @@ final class Copying {
                 if (c != 0) {
                     entry.append((char) c);
                 } else {
-                    seen(entry.toString()).filter(fits).ifPresent(found::add);
+                    seen(entry.toString())
+                            .map(file ->
+                                    new Seen(file.path().substring(source.length() + 1), file.bytes(), file.modified()))
+                            .filter(fits)
+                            .ifPresent(found::add);
                     entry.setLength(0);
                 }
             }
@@ -217,21 +245,9 @@ final class Copying {
         check(group, service);
         Path from = source(group, service);
         Destination to = Destination.parse(service.destination());
-        String names = files.stream().map(Seen::path).collect(Collectors.joining("\0"));
-        List<String> ends = List.of("--from0", "--files-from=-", "--", from + "/", to.text() + "/");
-        // also what is there by name, size and time: only its content counts
-        run(Stream.concat(rsync(to, "--ignore-times").stream(), ends.stream()).toList(), names, call);
-        Set<String> differ = differing(run(
-                        Stream.concat(
-                                        rsync(to, "--checksum", "--dry-run", "--out-format=%i %n").stream(),
-                                        ends.stream())
-                                .toList(),
-                        names,
-                        call)
-                .out());
-        Map<String, Seen> now = now(from, files, call);
-        List<Seen> same = files.stream()
-                .filter(f -> !differ.contains(f.path()) && f.equals(now.get(f.path())))
+        Set<String> stored = new Archive(exec, to, place.keepsOwners()).store(from, unchanged(from, files, call), call);
+        List<Seen> same = unchanged(from, files, call).stream()
+                .filter(file -> stored.contains(file.path()))
                 .toList();
         if (!same.isEmpty()) {
             for (Path side : place.sides(group, service.volume())) {
@@ -247,12 +263,9 @@ final class Copying {
         return files.stream().map(f -> folder + "/" + f.path()).collect(Collectors.joining("\0"));
     }
 
-    /** Names of files that rsync would send, from lines such as {@code >fcst...... NAME}. */
-    private static Set<String> differing(String said) {
-        return said.lines()
-                .filter(line -> line.length() > 12 && "<>c".indexOf(line.charAt(0)) >= 0 && line.charAt(1) == 'f')
-                .map(line -> line.substring(12))
-                .collect(Collectors.toCollection(HashSet::new));
+    private List<Seen> unchanged(Path folder, List<Seen> files, Call call) throws HostException {
+        Map<String, Seen> now = now(folder, files, call);
+        return files.stream().filter(file -> file.equals(now.get(file.path()))).toList();
     }
 
     /** As they are at this moment; who is gone is missing. */
@@ -269,18 +282,10 @@ final class Copying {
         return found;
     }
 
-    private Exec.Output run(List<String> argv, String stdin, Call call) throws HostException {
+    private void run(List<String> argv, String stdin, Call call) throws HostException {
         Exec.Output output = exec.run(call, argv, stdin);
-        if (output.ok() || (output.exit() == VANISHED && argv.get(0).equals("rsync"))) {
-            return output;
+        if (!output.ok()) {
+            throw Rsync.failure(argv.get(0), output);
         }
-        String said = output.err().isBlank() ? output.out() : output.err();
-        String end = said.strip();
-        throw new HostException(String.format(
-                Locale.ROOT,
-                "%s ended with %d: %s",
-                argv.get(0),
-                output.exit(),
-                end.length() > LONGEST ? "…" + end.substring(end.length() - LONGEST) : end));
     }
 }

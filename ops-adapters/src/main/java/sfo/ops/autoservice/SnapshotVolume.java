@@ -15,6 +15,19 @@ public interface SnapshotVolume extends Snapshots {
     /** Where the files of a snapshot are read; empty if nowhere. */
     Optional<Path> folder(String name);
 
+    /**
+     * A subvolume or dataset nested in the volume.
+     *
+     * @param path where it belongs, relative to the volume's root; empty if it has no place in the directory tree
+     * @param visible whether its files can be read at that path
+     */
+    record Child(String name, Optional<String> path, boolean visible) {}
+
+    /** The children at every depth, without the volume's own snapshots. */
+    default List<Child> children(Call call) throws HostException {
+        return List.of();
+    }
+
     /** What speaks against sending to it. Nothing is asked of another host. */
     void check(Destination to, Call call) throws HostException;
 

@@ -43,7 +43,10 @@ final class BtrfsVolume implements SnapshotVolume {
     public List<String> names(Call call) throws HostException {
         Path folder = root.resolve(FOLDER);
         try (Stream<Path> all = Files.list(folder)) {
-            return all.map(p -> String.valueOf(p.getFileName())).sorted().toList();
+            return all.map(p -> String.valueOf(p.getFileName()))
+                    .filter(name -> !name.equals(Replicated.UNFINISHED))
+                    .sorted()
+                    .toList();
         } catch (NoSuchFileException none) {
             return List.of();
         } catch (IOException | UncheckedIOException e) {
@@ -59,14 +62,31 @@ final class BtrfsVolume implements SnapshotVolume {
         } catch (IOException e) {
             throw new HostException("cannot make " + root.resolve(FOLDER) + ": " + e.getMessage(), e);
         }
-        exec.need(call, "btrfs", "subvolume", "snapshot", "-r", root.toString(), made.toString());
+        new SubvolumeTree(exec, root).snapshot(made, call);
         // it is there after a power cut, too
         exec.need(call, "btrfs", "filesystem", "sync", root.toString());
     }
 
     @Override
     public void remove(String name, Call call) throws HostException {
-        exec.need(call, "btrfs", "subvolume", "delete", path(name).toString());
+        new SubvolumeTree(exec, path(name)).delete(call);
+    }
+
+    @Override
+    public List<Child> children(Call call) throws HostException {
+        return new SubvolumeTree(exec, root)
+                .children(call).stream()
+                        .map(path -> new Child(path, Optional.of(path), true))
+                        .toList();
+    }
+
+    private void requireNoChildren(Path subvolume, Call call) throws HostException {
+        List<String> children = new SubvolumeTree(exec, subvolume).children(call);
+        if (!children.isEmpty()) {
+            throw new HostException(
+                    "a btrfs stream would omit the subvolumes nested in " + root + ": " + String.join(", ", children)
+                            + ". Nothing was sent. Use an rsync destination, which includes them, or replace them with directories.");
+        }
     }
 
     @Override
@@ -76,6 +96,7 @@ final class BtrfsVolume implements SnapshotVolume {
 
     @Override
     public void check(Destination to, Call call) throws HostException {
+        requireNoChildren(root, call);
         if (to.host().isPresent()) {
             return;
         }
@@ -117,6 +138,7 @@ final class BtrfsVolume implements SnapshotVolume {
 
     @Override
     public void send(String name, Optional<String> since, Destination to, Call call) throws HostException {
+        requireNoChildren(path(name), call);
         List<String> from = new ArrayList<>(List.of("btrfs", "send", "-q"));
         since.ifPresent(parent -> from.addAll(List.of("-p", path(parent).toString())));
         from.add(path(name).toString());

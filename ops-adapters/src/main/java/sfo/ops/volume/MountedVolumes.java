@@ -64,7 +64,7 @@ public final class MountedVolumes implements Place {
     public Optional<SnapshotVolume> snapshots(String group, String volume) throws HostException {
         return Mounts.at(mountPoints.apply(group, volume)).flatMap(mount -> switch (mount.type()) {
             case "btrfs" -> Optional.of(new BtrfsVolume(exec, mount.point()));
-            case "zfs", "fuse.zfs" -> Optional.of(new PoolVolume(exec, zfs, mount.source()));
+            case "zfs", "fuse.zfs" -> Optional.of(new PoolVolume(exec, zfs, mount.source(), mount.point()));
             default -> Optional.empty();
         });
     }

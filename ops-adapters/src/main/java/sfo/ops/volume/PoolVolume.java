@@ -2,6 +2,7 @@ package sfo.ops.volume;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
@@ -20,8 +21,10 @@ final class PoolVolume implements SnapshotVolume {
     private final Zfs zfs;
     private final String root;
     private final String pool;
+    private final Path point;
 
-    PoolVolume(Exec exec, Zfs zfs, String root) {
+    PoolVolume(Exec exec, Zfs zfs, String root, Path point) {
+        this.point = point;
         this.exec = exec;
         this.zfs = zfs;
         this.root = root;
@@ -54,6 +57,42 @@ final class PoolVolume implements SnapshotVolume {
     @Override
     public void remove(String name, Call call) throws HostException {
         zfs.destroySnapshot(root + "@" + name, call);
+    }
+
+    @Override
+    public List<Child> children(Call call) throws HostException {
+        // A replicated dataset is served through a bind mount, so its own mount point may differ from the volume's.
+        String base = zfs.get("mountpoint", root, call) + "/";
+        List<Mounts.Mount> mounts = Mounts.all();
+        List<Child> children = new ArrayList<>();
+        for (String[] row : zfs.table(
+                3,
+                call,
+                "zfs",
+                "list",
+                "-H",
+                "-r",
+                "-t",
+                "filesystem,volume",
+                "-o",
+                "name,mountpoint,canmount",
+                root)) {
+            String name = row[0];
+            if (name.equals(root) || row[2].equals("off")) {
+                continue;
+            }
+            Optional<String> mounted = mounts.stream()
+                    .filter(mount -> mount.source().equals(name)
+                            && mount.root().equals("/")
+                            && mount.point().startsWith(point))
+                    .map(mount -> point.relativize(mount.point()).toString())
+                    .findFirst();
+            Optional<String> configured = Optional.of(row[1])
+                    .filter(path -> path.startsWith(base))
+                    .map(path -> path.substring(base.length()));
+            children.add(new Child(name, mounted.or(() -> configured), mounted.isPresent()));
+        }
+        return children;
     }
 
     /** zfs-fuse shows none, and OpenZFS mounts each when it is looked into: that would be one more to export. */

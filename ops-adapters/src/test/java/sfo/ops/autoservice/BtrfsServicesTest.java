@@ -11,6 +11,7 @@ import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
@@ -180,5 +181,67 @@ class BtrfsServicesTest {
         assertThat(there.resolve(".sfo")).doesNotExist();
         assertThat(there.resolve(".snapshots")).doesNotExist();
         assertThat(host.snapshots(GROUP, Services.of(Kind.SNAP), call())).isEqualTo(List.of());
+    }
+
+    private List<String> nestedFiles() throws Exception {
+        Files.createDirectory(mount.resolve("data"));
+        List<String> files = new ArrayList<>();
+        for (String child : List.of("data/a [1]", "data/a [1]/deep", "luns")) {
+            exec.need(call(), "btrfs", "subvolume", "create", mount + "/" + child);
+            Files.writeString(mount.resolve(child + "/f"), "x");
+            files.add(child + "/f");
+        }
+        return files;
+    }
+
+    @Test
+    void syncCopiesNestedSubvolumes() throws Exception {
+        List<String> files = nestedFiles();
+        Path there = Files.createDirectory(dir.resolve("there"));
+        AutoService sync =
+                Services.let(host.adapter(), Services.of(Kind.SYNC, "", there.toString(), true, Selection.NONE));
+        assertThat(host.sync(GROUP, sync, call())).isEqualTo("3 files copied, 3 bytes");
+        files.forEach(file -> assertThat(there.resolve(file)).hasContent("x"));
+        Files.delete(mount.resolve(files.get(0)));
+        assertThat(host.sync(GROUP, sync, call())).startsWith("0 files");
+        assertThat(there.resolve(files.get(0))).doesNotExist();
+        assertThat(there.resolve(files.get(1))).exists();
+        assertThat(mount.resolve(".snapshots")).isEmptyDirectory();
+    }
+
+    @Test
+    void snapshotIncludesNestedSubvolumesAndAStreamNamesThem() throws Exception {
+        List<String> files = nestedFiles();
+        Files.createDirectory(mount.resolve(".snapshots"));
+        exec.need(call(), "btrfs", "subvolume", "create", mount + "/.snapshots/.unfinished");
+        AutoService sync =
+                Services.let(host.adapter(), Services.of(Kind.SYNC, "", "btrfs://" + dir, false, Selection.NONE));
+        host.snapshot(GROUP, sync, "s1", call());
+        for (String file : files) {
+            Path copy = mount.resolve(".snapshots/s1").resolve(file);
+            assertThat(copy).hasContent("x");
+            assertThatThrownBy(() -> Files.delete(copy)).hasMessageContaining("Read-only");
+        }
+        String names = "data/a [1], data/a [1]/deep, luns.";
+        assertThatThrownBy(() -> host.check(GROUP, sync, call())).hasMessageContaining(names);
+        assertThatThrownBy(() -> host.send(GROUP, sync, "s1", Optional.empty(), call()))
+                .hasMessageContaining(names);
+        host.removeSnapshot(GROUP, sync, "s1", call());
+        assertThat(mount.resolve(".snapshots")).isEmptyDirectory();
+        files.forEach(file -> assertThat(mount.resolve(file)).exists());
+    }
+
+    @Test
+    void tierMovesFilesOutOfWritableNestedSubvolumes() throws Exception {
+        List<String> files = nestedFiles();
+        exec.need(call(), "btrfs", "subvolume", "snapshot", "-r", mount + "/luns", mount + "/frozen");
+        Path there = Files.createDirectory(dir.resolve("there"));
+        AutoService tier = Services.let(
+                host.adapter(), Services.of(Kind.TIER, "", there.toString(), false, new Selection("", 0, 1)));
+        assertThat(host.move(GROUP, tier, host.candidates(GROUP, tier, file -> true, 10, call()), call())
+                        .moved())
+                .isEqualTo(2);
+        assertThat(there.resolve(files.get(1))).hasContent("x");
+        assertThat(mount.resolve("luns/f")).exists();
     }
 }

@@ -156,30 +156,6 @@ class CopyingTest {
         assertThat(tank.resolve("d")).hasContent("ABC");
     }
 
-    /** Of the same name, size and time, but not the same. */
-    @Test
-    void whatIsAtTheDestinationAlreadyCountsByItsContent() throws Exception {
-        Path here = file("a", "right", then);
-        Path other = Files.writeString(there.resolve("a"), "wrong");
-        Files.setLastModifiedTime(other, Files.getLastModifiedTime(here));
-        AutoService tier = let(Kind.TIER, "", false, OLD);
-        List<Seen> found = host.candidates(GROUP, tier, seen -> true, 100, call());
-        assertThat(host.move(GROUP, tier, found, call()).moved()).isEqualTo(1);
-        assertThat(other).hasContent("right");
-    }
-
-    @Test
-    void whatCouldNotBeCopiedStays() throws Exception {
-        file("a", "one", then);
-        Files.createDirectories(there.resolve("a/b"));
-        AutoService tier = let(Kind.TIER, "", false, OLD);
-        List<Seen> found = host.candidates(GROUP, tier, seen -> true, 100, call());
-        assertThatThrownBy(() -> host.move(GROUP, tier, found, call()))
-                .isInstanceOf(HostException.class)
-                .hasMessageContaining("rsync ended with");
-        assertThat(tank.resolve("a")).hasContent("one");
-    }
-
     @Test
     void soManyAtOnce() throws Exception {
         for (int i = 0; i < 10; i++) {

@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -25,9 +26,14 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.autoservice.SnapshotVolume;
+import sfo.ops.autoservice.VolumeServices;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Tools;
+import sfo.protocol.model.AutoService;
+import sfo.protocol.model.AutoService.Kind;
+import sfo.protocol.model.AutoService.Selection;
 import sfo.protocol.model.Destination;
+import sfo.protocol.plan.Resource.AutoServices;
 import sfo.testing.HostTest;
 
 /** Snapshots, scrubs and streams of a real pool, by a real zfs-fuse, to another pool of the same host. */
@@ -234,5 +240,36 @@ class PoolVolumeTest {
             file.seek(at + 20L);
             file.write("ANOTHER".getBytes(StandardCharsets.UTF_8));
         }
+    }
+
+    @Test
+    void rsyncCopiesMountedChildDatasetsAndNamesUnmountedOnes() throws Exception {
+        zfs("zfs", "create", "-p", "g1.tank/data/home");
+        zfs("zfs", "create", "-o", "mountpoint=none", "g1.tank/unrelated");
+        write("tank/data/home/f", "child");
+        Path copy = Files.createDirectory(folder.resolve("copy"));
+        Zfs zfs = new Zfs(exec, daemon.within());
+        VolumeServices host = new VolumeServices(
+                folder.resolve("run"),
+                exec,
+                new MountedVolumes(exec, zfs, (g, v) -> folder.resolve(v), (g, v) -> Optional.empty()));
+        AutoService sync = new AutoService(
+                "sync",
+                Kind.SYNC,
+                "tank",
+                "@daily",
+                "UTC",
+                AutoService.Retention.NONE,
+                "data",
+                copy.toString(),
+                true,
+                Selection.NONE,
+                true,
+                Instant.EPOCH);
+        host.adapter().apply(new AutoServices("g1", List.of(sync)), call());
+        assertThat(host.sync("g1", sync, call())).isEqualTo("1 files copied, 5 bytes");
+        zfs.needFree(call(), "zfs", "unmount", "g1.tank/data/home");
+        assertThatThrownBy(() -> host.sync("g1", sync, call())).hasMessageContaining("volume: g1.tank/data/home.");
+        assertThat(copy.resolve("home/f")).hasContent("child");
     }
 }

@@ -169,7 +169,7 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
     @Test
     void snapshotsOfAutoSnapStayWhereTheyWereTakenAndAreInNobodysWay() throws Exception {
         String tank = a.volume.dataset().orElseThrow();
-        PoolVolume services = new PoolVolume(exec, zfs(a.pool), tank);
+        PoolVolume services = new PoolVolume(exec, zfs(a.pool), tank, a.tank());
         services.take("nightly", call());
         a.write("second", 1);
         awaitSame("second");
@@ -184,7 +184,7 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
         Awaitility.await()
                 .atMost(Duration.ofSeconds(30))
                 .until(() -> a.pool.has("third", b.tank().resolve("third")));
-        assertThat(new PoolVolume(exec, zfs(b.pool), b.volume.dataset().orElseThrow()).names(call()))
+        assertThat(new PoolVolume(exec, zfs(b.pool), b.volume.dataset().orElseThrow(), b.tank()).names(call()))
                 .allMatch(name -> name.startsWith("sfo-"));
     }
 

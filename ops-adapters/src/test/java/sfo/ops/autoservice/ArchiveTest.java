@@ -1,0 +1,216 @@
+package sfo.ops.autoservice;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static sfo.ops.autoservice.Services.GROUP;
+import static sfo.ops.autoservice.Services.call;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.protocol.model.AutoService;
+import sfo.protocol.model.AutoService.Kind;
+import sfo.protocol.model.AutoService.Selection;
+import sfo.testing.HostTest;
+
+/** Auto-tier with real rsync. A script stands in for ssh, and runs the remote command or an rsync daemon locally. */
+@Timeout(120)
+@HostTest
+class ArchiveTest {
+    private static final String CONFLICT = "sfo-conflict-20200102T030405Z";
+    private static final String OLD_RSYNC =
+            "case \"$*\" in *--fsync*) echo 'rsync: --fsync: unknown option' >&2; exit 1;; esac";
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    Path dir;
+
+    @BeforeEach
+    void tools() throws Exception {
+        assumeTrue(VolumeServices.lacks().isEmpty(), "needs rsync");
+        assumeTrue(new Exec().run(call(), "rsync", "--fsync", "--version").ok(), "needs rsync 3.2.4");
+        for (String name : List.of("bin", "tank", "archive")) {
+            Files.createDirectory(dir.resolve(name));
+        }
+        ssh("");
+        String user = System.getProperty("user.name").equals("root") ? "uid = 0\ngid = 0\n" : "";
+        Files.writeString(
+                dir.resolve("rsyncd.conf"),
+                "use chroot = no\nlog file = " + dir + "/log\n" + user + "[archive]\nread only = no\npath = " + dir
+                        + "/archive\n");
+    }
+
+    private void script(String name, String text) throws IOException {
+        Path file = Files.writeString(dir.resolve("bin").resolve(name), "#!/bin/sh\n" + text + "\n");
+        assertThat(file.toFile().setExecutable(true)).isTrue();
+    }
+
+    private void ssh(String before) throws IOException {
+        script("ssh", "while [ \"$1\" != localhost ]; do shift; done; shift\n" + before + "\nexec sh -c \"$*\"");
+    }
+
+    private void oldRsync() throws IOException {
+        script("rsync", OLD_RSYNC + "\nexec " + Exec.find("rsync").orElseThrow() + " \"$@\"");
+    }
+
+    private VolumeServices host() {
+        List<String> env = List.of(
+                "env",
+                "PATH=" + dir + "/bin:" + System.getenv("PATH"),
+                "RSYNC_CONNECT_PROG=rsync --daemon --config=" + dir + "/rsyncd.conf");
+        Exec exec = new Exec(argv -> Stream.concat(env.stream(), argv.stream()).toList());
+        return new VolumeServices(dir.resolve("run"), exec, new Folder(dir.resolve("tank"), exec));
+    }
+
+    private AutoService service(Kind kind, String transport) throws HostException {
+        String to = switch (transport) {
+            case "ssh" -> "localhost:" + dir + "/archive";
+            case "rrsync" -> "localhost:/archive";
+            case "daemon" -> "rsync://localhost/archive";
+            default -> dir + "/archive";
+        };
+        return Services.let(
+                host().adapter(),
+                Services.of(kind, "", to, false, kind == Kind.TIER ? new Selection("", 30, 0) : Selection.NONE));
+    }
+
+    private int tier(String transport) throws HostException {
+        AutoService tier = service(Kind.TIER, transport);
+        return host().move(GROUP, tier, host().candidates(GROUP, tier, file -> true, 100, call()), call())
+                .moved();
+    }
+
+    private Path write(String path, String content) throws IOException {
+        Path file = dir.resolve(path);
+        Files.createDirectories(file.getParent());
+        return Files.setLastModifiedTime(
+                Files.writeString(file, content), FileTime.from(Instant.parse("2020-01-02T03:04:05Z")));
+    }
+
+    private Path archived(String path) {
+        return dir.resolve("archive").resolve(path);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"local", "ssh", "daemon"})
+    void keepsFourFilesWithTheSameNameSizeAndTime(String transport) throws Exception {
+        List<String> directories = List.of(".", CONFLICT, CONFLICT + "-2", CONFLICT + "-3");
+        for (int i = 0; i < directories.size(); i++) {
+            Path source = write("tank/in/scan001.pdf", "scan " + i);
+            assertThat(tier(transport)).isEqualTo(1);
+            assertThat(source).doesNotExist();
+        }
+        for (int i = 0; i < directories.size(); i++) {
+            assertThat(archived(directories.get(i) + "/in/scan001.pdf")).hasContent("scan " + i);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"local", "ssh", "daemon"})
+    void keepsBothWhenTheFileTypeDiffers(String transport) throws Exception {
+        Path file = write("archive/file", "old");
+        Path inner = write("archive/directory/inner", "old");
+        Files.createDirectory(archived("empty"));
+        Files.createSymbolicLink(archived("link"), Path.of("directory"));
+        List<String> paths = List.of("file/deep/x", "directory", "empty", "link/y");
+        for (String path : paths) {
+            write("tank/" + path, path);
+        }
+        assertThat(tier(transport)).isEqualTo(4);
+        assertThat(file).hasContent("old");
+        assertThat(inner).hasContent("old");
+        assertThat(archived("empty")).isEmptyDirectory();
+        assertThat(archived("link")).isSymbolicLink();
+        paths.forEach(path -> assertThat(archived(CONFLICT + "/" + path)).hasContent(path));
+    }
+
+    @Test
+    void archivesHardLinksAndNamesThatRsyncTreatsSpecially() throws Exception {
+        List<String> names = List.of("#draft#", ";x/y", "a\nb", "a\\#012b", "a|b ", "[*]");
+        for (String name : names) {
+            write("tank/" + name, "new");
+        }
+        Files.createLink(dir.resolve("tank/link"), dir.resolve("tank/#draft#"));
+        assertThat(tier("local")).isEqualTo(7);
+        names.forEach(name -> assertThat(archived(name)).hasContent("new"));
+        assertThat(Files.isSameFile(archived("link"), archived("#draft#"))).isTrue();
+    }
+
+    @Test
+    void repeatsAnInterruptedRunWithoutDuplicates() throws Exception {
+        write("archive/scan", "old");
+        write("tank/scan", "new");
+        write("tank/other", "other");
+        script("rm", "kill -KILL $$");
+        assertThatThrownBy(() -> tier("local")).isInstanceOf(HostException.class);
+        Files.delete(dir.resolve("bin/rm"));
+        assertThat(tier("local")).isEqualTo(2);
+        assertThat(archived("").toFile().list()).containsExactlyInAnyOrder("scan", "other", CONFLICT);
+        assertThat(archived(CONFLICT).toFile().list()).containsExactly("scan");
+        assertThat(archived("scan")).hasContent("old");
+    }
+
+    @Test
+    void keepsTheSourceIfTheCopyFails() throws Exception {
+        Path source = write("tank/scan", "new");
+        ssh("exit 255");
+        assertThatThrownBy(() -> tier("ssh")).hasMessageContaining("rsync ended with");
+        assertThat(source).exists();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"local", "ssh"})
+    void withAnOldRsyncRemovesTheSourceOnlyAfterAFlush(String transport) throws Exception {
+        if (transport.equals("ssh")) {
+            ssh(OLD_RSYNC);
+        } else {
+            oldRsync();
+        }
+        Path source = write("tank/in/scan", "new");
+        script("sync", "echo 'Input/output error' >&2; exit 1");
+        assertThatThrownBy(() -> tier(transport)).hasMessageContaining("Input/output error");
+        assertThat(source).exists();
+        script("sync", "printf '%s\\n' \"$@\" > " + dir + "/flushed");
+        assertThat(tier(transport)).isEqualTo(1);
+        assertThat(Files.readAllLines(dir.resolve("flushed")))
+                .map(Path::of)
+                .containsExactlyInAnyOrder(archived(""), archived("in"), archived("in/scan"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ssh", "daemon"})
+    void withoutAShellTierNeedsFsyncAndSyncDoesNot(String transport) throws Exception {
+        ssh("[ \"$1\" = rsync ] || exit 1");
+        write("tank/first", "one");
+        assertThat(tier(transport)).isEqualTo(1);
+        oldRsync();
+        Path source = write("tank/second", "two");
+        assertThat(host().sync(GROUP, service(Kind.SYNC, transport), call())).isEqualTo("1 files copied, 3 bytes");
+        assertThatThrownBy(() -> tier(transport)).hasMessageContaining("Install rsync 3.2.4");
+        assertThat(source).exists();
+    }
+
+    @Test
+    void archivesThroughAKeyRestrictedByRrsync() throws Exception {
+        assumeTrue(Exec.find("rrsync").isPresent(), "needs rrsync");
+        ssh("SSH_ORIGINAL_COMMAND=\"$*\" exec rrsync -wo " + dir);
+        Path old = write("archive/in/scan", "old");
+        write("tank/in/scan", "new");
+        assertThat(tier("rrsync")).isEqualTo(1);
+        assertThat(old).hasContent("old");
+        assertThat(archived(CONFLICT + "/in/scan")).hasContent("new");
+    }
+}
