@@ -15,6 +15,7 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Streaming;
+import sfo.protocol.model.Reason;
 
 /**
  * What a volume that is replicated by snapshots is on one appliance: there it can be written to only while that is, or was last,
@@ -58,6 +59,19 @@ abstract class Replicated {
 
     /** Whether somebody else made what is in its place. */
     abstract boolean isTaken(Call call) throws HostException;
+
+    /** Describes what {@link #isTaken} found, and the remedy. */
+    abstract Reason foreign();
+
+    /** Fails if a foreign subvolume or dataset is in the volume's place. */
+    final void requireOwn(Call call) throws HostException {
+        if (isTaken(call)) {
+            throw new HostException(foreign().text() + ". " + foreign().mend());
+        }
+    }
+
+    /** The nested subvolumes or datasets, which replication omits. */
+    abstract List<String> children(Call call) throws HostException;
 
     /**
      * Makes the volume of what is in its place already, with all that it has: nothing of it is changed, and none of it goes when the

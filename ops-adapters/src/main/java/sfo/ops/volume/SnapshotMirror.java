@@ -28,6 +28,7 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Reason;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource;
@@ -91,7 +92,11 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
             Path point = data.resolve(group).resolve(volume.name());
             return new ZfsDataset(exec, zfs, group + "/" + volume.name(), dataset.get(), point);
         }
-        return new Subvolume(exec, group, Path.of(volume.subvolume().orElseThrow()));
+        return new Subvolume(
+                exec,
+                group,
+                Path.of(volume.subvolume().orElseThrow()),
+                new SubvolumeIdentity(data.resolve(group).resolve(volume.name() + ".subvolume")));
     }
 
     private void look(String name, SnapshotSide side) {
@@ -157,6 +162,24 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
             side.examine(patience());
             return side.state(of(group, volume), patience(), call);
         }
+    }
+
+    @Override
+    public List<Reason> findings(String group, Volume volume, Call call) throws HostException {
+        SnapshotSide side = side(group, volume.name());
+        Optional<MirrorRecord> record;
+        synchronized (side) {
+            record = side.file.record();
+        }
+        return record.isEmpty()
+                ? List.of()
+                : new SnapshotFindings(zfs, group, volume)
+                        .ofReplicated(of(group, volume), SnapshotSide.isPrimary(record.get()), call);
+    }
+
+    /** Findings for a block-level volume that holds a ZFS pool; none for any other volume. */
+    List<Reason> poolFindings(String group, Volume volume, Call call) {
+        return new SnapshotFindings(zfs, group, volume).ofPool(call);
     }
 
     @Override
@@ -258,6 +281,7 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
         synchronized (side) {
             Replicated here = of(group, volume);
             MirrorRecord record = side.file.need();
+            here.requireOwn(call);
             here.leave(record.claim().tag(), call);
             here.removeUnfinished(call);
             String session = QemuMirror.newSession();

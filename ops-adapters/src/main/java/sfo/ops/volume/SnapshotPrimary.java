@@ -68,6 +68,9 @@ final class SnapshotPrimary implements Adapter<PrimaryVolume> {
             MirrorRecord record = side.file.need();
             MirrorRecord next = record.of(resource.volume()).under(resource.claim());
             Replicated volume = mirror.of(resource.group(), resource.volume());
+            if (!SnapshotSide.isNew(record)) {
+                volume.requireOwn(call);
+            }
             if (SnapshotSide.isPrimary(record)) {
                 goOn(volume, record, call);
             } else {
@@ -127,9 +130,9 @@ final class SnapshotPrimary implements Adapter<PrimaryVolume> {
             }
             boolean stays = served || record.get().prior().isEmpty();
             if (!SnapshotSide.isPrimary(record.get()) && (record.get().role() != Role.PRIMARY || stays)) {
-                if (record.get().role() == Role.SECONDARY) {
-                    mirror.of(resource.group(), resource.volume())
-                            .leave(record.get().claim().tag(), call);
+                Replicated volume = mirror.of(resource.group(), resource.volume());
+                if (record.get().role() == Role.SECONDARY && !volume.isTaken(call)) {
+                    volume.leave(record.get().claim().tag(), call);
                 }
                 return;
             }

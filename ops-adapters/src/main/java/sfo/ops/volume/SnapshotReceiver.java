@@ -87,6 +87,7 @@ final class SnapshotReceiver implements AutoCloseable {
                 throw new HostException("there is no export " + export + " here");
             }
             heardAt = System.nanoTime();
+            volume.requireOwn(call());
             List<String> here = volume.snapshots(call());
             String token = volume.resumeToken(call());
             from.say(((token.isEmpty() ? "" : SnapshotLink.TOKEN + token + " ") + String.join(" ", here)).strip());

@@ -86,6 +86,10 @@ final class SnapshotSide {
         try {
             Replicated.Seen seen = volume.look(call);
             missing = seen.missing();
+            // While snapshots are being transferred, the sender and the receiver check this.
+            if (missing.isEmpty() && !isPrimary(record) && record.sync() != Sync.REPLICATING && volume.isTaken(call)) {
+                missing = volume.foreign().text() + ". " + volume.foreign().mend();
+            }
             aside = missing.isEmpty() ? beside(seen.kept()) : missing;
             unsent = missing.isEmpty() && isPrimary(record) ? volume.unsent(call) : 0;
         } catch (HostException e) {

@@ -23,6 +23,7 @@ import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Streaming;
 import sfo.ops.exec.Tools;
+import sfo.protocol.model.Reason;
 
 /** A subvolume of a btrfs, with its read-only snapshots in {@code .sfo/GROUP/NAME} beside it. */
 final class Subvolume extends Replicated {
@@ -36,9 +37,11 @@ final class Subvolume extends Replicated {
     private final Exec exec;
     private final Path path;
     private final Path folder;
+    private final SubvolumeIdentity identity;
 
     /** @param path of the subvolume that is written to, while this side is or was the primary */
-    Subvolume(Exec exec, String group, Path path) {
+    Subvolume(Exec exec, String group, Path path, SubvolumeIdentity identity) {
+        this.identity = identity;
         this.exec = exec;
         this.path = path;
         this.folder = path.resolveSibling(".sfo").resolve(group).resolve(String.valueOf(path.getFileName()));
@@ -67,6 +70,7 @@ final class Subvolume extends Replicated {
                     + " that serves the group; if nobody needs it: btrfs subvolume delete " + path);
         }
         makeFolder(call);
+        identity.write(SubvolumeIdentity.NONE);
     }
 
     @Override
@@ -93,6 +97,7 @@ final class Subvolume extends Replicated {
             Files.createDirectories(path.resolve(".sfo"));
             Files.setPosixFilePermissions(path.resolve(".sfo"), PosixFilePermissions.fromString("rwx------"));
             Durable.write(path.resolve(ADOPTED), new byte[0]);
+            recordIdentity(call);
             return true;
         } catch (IOException e) {
             throw new HostException("cannot make a volume of " + path + ": " + e.getMessage(), e);
@@ -127,6 +132,7 @@ final class Subvolume extends Replicated {
 
     @Override
     void unprepare(Call call) throws HostException {
+        identity.delete();
         if (Files.isDirectory(folder) && names(call).isEmpty()) {
             removeFolder();
         }
@@ -140,13 +146,65 @@ final class Subvolume extends Replicated {
         }
     }
 
-    /** One that was just made has nothing in it, and then at once the folders that every volume has. */
+    /** Without a matching record, as after an upgrade or an interrupted promotion, the volume's snapshots prove ownership. */
     @Override
     boolean isTaken(Call call) throws HostException {
-        return exists(call)
-                && !isAdopted()
-                && !FileSystems.hasFolders(path)
-                && !within(path).isEmpty();
+        if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
+            return false;
+        }
+        if (!isSubvolume()) {
+            return true;
+        }
+        String shown = btrfs(call, "subvolume", "show", path.toString());
+        Optional<String> recorded = identity.read();
+        if (recorded.equals(Optional.of(value(shown, "UUID")))) {
+            return false;
+        }
+        if (!Files.isDirectory(folder)) {
+            return true;
+        }
+        List<String> snapshots = snapshots(call);
+        for (String name : snapshots) {
+            String snapshot =
+                    btrfs(call, "subvolume", "show", folder.resolve(name).toString());
+            if (value(snapshot, "Parent UUID").equals(value(shown, "UUID"))
+                    || value(shown, "Parent UUID").equals(value(snapshot, "UUID"))) {
+                return false;
+            }
+        }
+        boolean justCreated = recorded.orElse(SubvolumeIdentity.NONE).equals(SubvolumeIdentity.NONE)
+                && within(path).isEmpty();
+        boolean fromEarlierRelease = recorded.isEmpty()
+                && (isAdopted() || FileSystems.hasFolders(path) || Files.exists(path.resolve(".sfo/claim")));
+        return !snapshots.isEmpty() || !(justCreated || fromEarlierRelease);
+    }
+
+    private boolean isSubvolume() throws HostException {
+        try {
+            return Files.isDirectory(path) && ROOT.equals(Files.getAttribute(path, "unix:ino"));
+        } catch (IOException e) {
+            throw new HostException("cannot inspect " + path + ": " + e.getMessage(), e);
+        }
+    }
+
+    private void recordIdentity(Call call) throws HostException {
+        identity.write(value(btrfs(call, "subvolume", "show", path.toString()), "UUID"));
+    }
+
+    @Override
+    Reason foreign() {
+        return new Reason(
+                "REPLICA-FOREIGN",
+                Reason.Weight.BLOCKS,
+                path + " does not belong to this volume and was left untouched",
+                "Mount the correct file system, or move " + path
+                        + " away. If you restored the volume there, write the UUID from" + " 'btrfs subvolume show "
+                        + path + "' to " + identity.file());
+    }
+
+    @Override
+    List<String> children(Call call) throws HostException {
+        return new SubvolumeTree(exec, path).children(call);
     }
 
     @Override
@@ -162,6 +220,7 @@ final class Subvolume extends Replicated {
     @Override
     void open(Call call) throws HostException {
         if (exists(call)) {
+            recordIdentity(call);
             return;
         }
         Optional<String> last = last(call);
@@ -174,6 +233,7 @@ final class Subvolume extends Replicated {
         if (!exists(call)) {
             throw new HostException("btrfs ended well, and made no " + path + "; see: btrfs subvolume list " + folder);
         }
+        recordIdentity(call);
     }
 
     /** Where a snapshot of auto-snap was, a snapshot has an empty folder, which is none. */
@@ -232,6 +292,7 @@ final class Subvolume extends Replicated {
 
     @Override
     void snapshot(String name, Call call) throws HostException {
+        requireOwn(call);
         btrfs(
                 call,
                 "subvolume",
@@ -322,7 +383,7 @@ final class Subvolume extends Replicated {
 
     @Override
     void close(String as, Call call) throws HostException {
-        if (exists(call)) {
+        if (exists(call) && !isTaken(call)) {
             delete(path, call);
         }
     }
@@ -334,7 +395,7 @@ final class Subvolume extends Replicated {
             Path nested = path.resolve(SnapshotVolume.FOLDER);
             if (Files.isDirectory(nested)) {
                 for (Path each : within(nested)) {
-                    delete(each, call);
+                    new SubvolumeTree(exec, each).delete(call);
                 }
             }
             if (exists(call)) {
@@ -347,6 +408,7 @@ final class Subvolume extends Replicated {
             }
             removeFolder();
         }
+        identity.delete();
     }
 
     private void delete(Path subvolume, Call call) throws HostException {

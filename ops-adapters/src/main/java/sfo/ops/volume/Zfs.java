@@ -445,6 +445,8 @@ final class Zfs {
         Path last = Objects.requireNonNull(point.getFileName());
         Path root = Objects.requireNonNull(point.getParent());
         List<String> words = new ArrayList<>(List.of("zpool", "create", "-o", "cachefile=none", "-o", "ashift=12"));
+        ZfsFeatures features = new ZfsFeatures(this);
+        words.addAll(features.createOptions(call));
         words.addAll(List.of(
                 "-R",
                 root.toString(),
@@ -455,6 +457,10 @@ final class Zfs {
         need(call, words.toArray(String[]::new));
         try {
             set("atime", "off", name, call);
+            for (Map.Entry<String, String> acl :
+                    features.aclProperties(name, call).entrySet()) {
+                set(acl.getKey(), acl.getValue(), name, call);
+            }
             FileSystems.folders(point);
         } catch (IOException e) {
             throw new HostException("cannot make the folders of pool " + name + ": " + e.getMessage(), e);

@@ -15,6 +15,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Streaming;
+import sfo.protocol.model.Reason;
 
 /**
  * A dataset of a ZFS pool. The same one is the replica, read-only and mounted nowhere, and what is written to; its snapshots are
@@ -119,7 +120,9 @@ final class ZfsDataset extends Replicated {
                     + "; expected a name that is free on every member; if nobody needs it: zfs destroy -r " + dataset);
         }
         List<String> words = new ArrayList<>(List.of("zfs", "create"));
-        words.addAll(options(Map.of("atime", "off")));
+        Map<String, String> properties = new TreeMap<>(new ZfsFeatures(zfs).aclProperties(parent(), call));
+        properties.put("atime", "off");
+        words.addAll(options(properties));
         words.add(dataset);
         zfs.need(call, words.toArray(String[]::new));
     }
@@ -149,6 +152,24 @@ final class ZfsDataset extends Replicated {
         return zfs.find(OWNER, dataset, call)
                 .filter(whose -> !whose.equals(owner))
                 .isPresent();
+    }
+
+    @Override
+    Reason foreign() {
+        return new Reason(
+                "REPLICA-FOREIGN",
+                Reason.Weight.BLOCKS,
+                "dataset " + dataset + " does not belong to this volume and was left untouched (expected " + OWNER + "="
+                        + owner + ")",
+                "Import the correct pool, or move the dataset away: zfs rename " + dataset + " " + dataset + ".other");
+    }
+
+    @Override
+    List<String> children(Call call) throws HostException {
+        return zfs.table(1, call, "zfs", "list", "-H", "-r", "-t", "filesystem,volume", "-o", "name", dataset).stream()
+                .map(row -> row[0])
+                .filter(name -> !name.equals(dataset))
+                .toList();
     }
 
     // --- what is written to
@@ -181,7 +202,7 @@ final class ZfsDataset extends Replicated {
 
     @Override
     void close(String as, Call call) throws HostException {
-        if (exists(call)) {
+        if (exists(call) && !isTaken(call)) {
             unmount(call);
             removeUnfinished(call);
             Optional<String> last = last(call);
@@ -309,12 +330,7 @@ final class ZfsDataset extends Replicated {
         if (!zfs.isThere(dataset, call) || isTaken(call)) {
             return;
         }
-        List<String> within = new ArrayList<>();
-        for (String[] f :
-                zfs.table(1, call, "zfs", "list", "-H", "-r", "-t", "filesystem,volume", "-o", "name", dataset)) {
-            within.add(f[0]);
-        }
-        within.remove(dataset);
+        List<String> within = children(call);
         if (!within.isEmpty()) {
             throw new HostException("dataset " + dataset + " has others in it, which nobody would miss only by"
                     + " mistake: " + String.join(", ", within) + "; zfs rename or zfs destroy them first");
@@ -370,6 +386,7 @@ final class ZfsDataset extends Replicated {
 
     @Override
     void snapshot(String name, Call call) throws HostException {
+        requireOwn(call);
         if (isMounted()) {
             exec.need(call, "sync", "-f", point.toString()); // what is only mapped into memory counts from then on
         }
@@ -464,6 +481,7 @@ final class ZfsDataset extends Replicated {
         Optional<String> last = last(call);
         List<String> words = new ArrayList<>(List.of("zfs", "receive", "-u"));
         if (last.isEmpty()) {
+            requireOwn(call);
             words.add("-F");
         }
         if (zfs.resumes(pool(), call)) {

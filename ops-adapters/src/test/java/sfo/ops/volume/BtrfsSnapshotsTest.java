@@ -215,4 +215,22 @@ class BtrfsSnapshotsTest extends SnapshotMirrorContract {
         a.mirror.destroy(GROUP, a.volume, call());
         assertThat(a.tank()).doesNotExist();
     }
+
+    @Test
+    void foreignSubvolumeIsNotPromotedEvenWithoutARecordedIdentity() throws Exception {
+        a.release(FIRST);
+        a.cutPower();
+        Path identity = folder.resolve("a/records").resolve(GROUP).resolve("tank.subvolume");
+        Path original = Files.move(a.tank(), a.tank().resolveSibling("original"));
+        a.pool.replace();
+        FileSystems.folders(a.tank());
+        assertThatThrownBy(() -> a.promote(THIRD)).hasMessageContaining("does not belong");
+        String uuid = Files.readString(identity);
+        Files.delete(identity);
+        assertThatThrownBy(() -> a.promote(THIRD)).hasMessageContaining("does not belong");
+        Files.move(a.tank(), a.tank().resolveSibling("foreign"));
+        Files.move(original, a.tank());
+        a.promote(THIRD);
+        assertThat(identity).hasContent(uuid);
+    }
 }

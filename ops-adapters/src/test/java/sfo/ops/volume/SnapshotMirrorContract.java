@@ -36,6 +36,7 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Reason;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Facts;
@@ -575,5 +576,49 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         assertThat(b.pool.others()).isEmpty();
         b.pool.replace();
         assertThatThrownBy(() -> b.mirror.create(GROUP, b.volume, call())).hasMessageContaining("is there already");
+    }
+
+    @Test
+    void foreignStorageAtTheReplicasPathIsLeftAloneAfterAReboot() throws Exception {
+        b.cutPower();
+        Path file = Files.writeString(b.pool.replace(), "foreign");
+        FileSystems.folders(file.resolveSibling(""));
+        assertThatThrownBy(() -> connect(a, b, FIRST)).hasMessageContaining("does not belong");
+        assertThatThrownBy(() -> b.promote(SECOND)).hasMessageContaining("does not belong");
+        assertThat(b.state().sync()).isEqualTo(Sync.FAILED);
+        assertThat(b.mirror.findings(GROUP, b.volume, call()))
+                .extracting(Reason::code)
+                .containsExactly("REPLICA-FOREIGN");
+        b.mirror.primary().revert(b.primary(SECOND), REPLICA, call());
+        b.mirror.destroy(GROUP, b.volume, call());
+        assertThat(file).hasContent("foreign").isWritable();
+    }
+
+    @Test
+    void foreignStorageIsNotOverwrittenByTheFirstSnapshot() throws Exception {
+        b.mirror.destroy(GROUP, b.volume, call());
+        b.mirror.create(GROUP, b.volume, call());
+        b.mirror.openTarget(GROUP, b.volume, FIRST, false, call());
+        Path file = Files.writeString(b.pool.replace(), "foreign");
+        connect(a, b, FIRST);
+        a.await(Role.PRIMARY, Sync.SOLO);
+        assertThat(a.state().detail()).contains("does not belong");
+        assertThat(file).hasContent("foreign");
+    }
+
+    @Test
+    void reportsAChildThatIsNotReplicated() throws Exception {
+        assertThat(a.mirror.findings(GROUP, a.volume, call())).isEmpty();
+        if (a.volume.dataset().isPresent()) {
+            zfs(a.pool).need(call(), "zfs", "create", a.volume.dataset().get() + "/projects");
+        } else {
+            exec.need(call(), "btrfs", "subvolume", "create", a.tank() + "/projects");
+            new BtrfsVolume(exec, a.tank()).take("nightly", call());
+        }
+        assertThat(a.mirror.findings(GROUP, a.volume, call())).singleElement().satisfies(finding -> {
+            assertThat(finding.code()).isEqualTo("CHILD-NOT-REPLICATED");
+            assertThat(finding.text()).endsWith("projects").doesNotContain("nightly");
+        });
+        assertThat(b.mirror.findings(GROUP, b.volume, call())).isEmpty();
     }
 }
