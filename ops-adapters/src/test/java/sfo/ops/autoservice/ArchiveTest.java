@@ -24,11 +24,11 @@ import sfo.ops.exec.Exec;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.AutoService.Kind;
 import sfo.protocol.model.AutoService.Selection;
-import sfo.testing.HostTest;
+import sfo.testing.LongTest;
 
 /** Auto-tier with real rsync. A script stands in for ssh, and runs the remote command or an rsync daemon locally. */
 @Timeout(120)
-@HostTest
+@LongTest
 class ArchiveTest {
     private static final String CONFLICT = "sfo-conflict-20200102T030405Z";
     private static final String OLD_RSYNC =

@@ -157,6 +157,17 @@ class CopyingTest {
     }
 
     @Test
+    void aLaterFileDoesNotReplaceAnArchivedOne() throws Exception {
+        AutoService tier = let(Kind.TIER, "", false, OLD);
+        for (String content : List.of("one", "two")) {
+            file("#scan", content, Instant.parse("2020-01-02T03:04:05Z"));
+            host.move(GROUP, tier, host.candidates(GROUP, tier, seen -> true, 100, call()), call());
+        }
+        assertThat(there.resolve("#scan")).hasContent("one");
+        assertThat(there.resolve("sfo-conflict-20200102T030405Z/#scan")).hasContent("two");
+    }
+
+    @Test
     void soManyAtOnce() throws Exception {
         for (int i = 0; i < 10; i++) {
             file("f" + i, "x", then);
