@@ -60,6 +60,11 @@ final class Reservations {
         this.blocks = blocks;
     }
 
+    /** The sysfs directory of block devices. */
+    Path blocks() {
+        return blocks;
+    }
+
     static List<Lack> lacks() {
         return Tools.lacks(Map.of(TOOL, "sg3-utils"), false);
     }

@@ -21,6 +21,8 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Facts;
@@ -67,6 +69,22 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
 
     private RecordFile file(String group, String volume) {
         return records.computeIfAbsent(group + "/" + volume, key -> new RecordFile(group, volume, data.resolve(group)));
+    }
+
+    private SharedDiskIdentity identity(String group, Volume volume) {
+        return new SharedDiskIdentity(
+                exec, reservations.blocks(), DiskIdFile.of(data, group, volume.name()), group, volume);
+    }
+
+    /** A volume that is being created has no file system yet. One that a standby or an earlier boot knew must have one. */
+    private static boolean isFormatted(MirrorRecord record) {
+        return record.role() == Role.SECONDARY || (record.sync() != Sync.NEW && !record.ofThisBoot());
+    }
+
+    private Optional<String> wrongDisk(MirrorRecord record, Call call) throws HostException {
+        return Files.exists(device(record.volume()))
+                ? identity(record.group(), record.volume()).mismatch(isFormatted(record), call)
+                : Optional.empty();
     }
 
     private static Path name(Volume volume) {
@@ -146,6 +164,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
             MirrorRecord next = record.of(resource.volume()).under(resource.claim());
             sessions.begin(name(resource.volume()), call);
             Path device = device(resource.volume());
+            identity(resource.group(), resource.volume()).require(isFormatted(record), call);
             if (isPrimary(record)) {
                 take(device, key(next), List.of(key(next), key(record)), false, call);
             } else {
@@ -172,13 +191,16 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
             } else if (before.get("role").equals("primary")
                     && !before.get("served").equals("yes")) {
                 MirrorRecord again = record.get().under(Json.read(before.get("claim"), Claim.class));
-                if (before.get("taken").isEmpty()) {
+                if (before.get("taken").isEmpty() && wrongDisk(again, call).isEmpty()) {
                     List<ReservationKey> own = List.of(key(again), key(resource), key(record.get()));
                     take(device(again.volume()), key(again), own, false, call);
                 }
                 save(file, again);
             } else {
-                awaitFree(resource.volume(), call);
+                // After a reboot the path may name another disk, which the host is free to use.
+                if (record.get().ofThisBoot() || wrongDisk(record.get(), call).isEmpty()) {
+                    awaitFree(resource.volume(), call);
+                }
                 release(resource.volume(), List.of(key(resource), key(record.get())), call);
                 sessions.end(name(resource.volume()), call);
                 save(file, record.get().as(Role.IDLE, Sync.CLEAN, QemuMirror.now()));
@@ -324,7 +346,10 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
     public MirrorState state(String group, Volume volume, Call call) throws HostException {
         RecordFile file = file(group, volume.name());
         synchronized (file) {
-            MirrorRecord record = file.record().orElseGet(() -> MirrorRecord.fresh(group, volume));
+            if (file.record().isEmpty()) {
+                return Unrecorded.state(group, volume);
+            }
+            MirrorRecord record = file.need();
             Path device = device(volume);
             // there is a session to a target while somebody needs it
             if (!Files.exists(device) && (isPrimary(record) || !volume.isLun())) {
@@ -333,6 +358,12 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
                         Sync.FAILED,
                         0,
                         device + " is not there: look at its cables, paths and sessions");
+            }
+            try {
+                record = identified(record, call);
+            } catch (HostException e) {
+                Role role = record.role() == Role.PRIMARY && !isPrimary(record) ? Role.IDLE : record.role();
+                return record.state(role, Sync.FAILED, 0, String.valueOf(e.getMessage()));
             }
             if (record.role() == Role.PRIMARY && !record.ofThisBoot()) {
                 return record.state(Role.IDLE, Sync.LOST, 0, "had it mounted when it ended");
@@ -350,6 +381,43 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
         }
     }
 
+    /** Verifies the disk, and returns the record with the link name to announce. */
+    private MirrorRecord identified(MirrorRecord record, Call call) throws HostException {
+        SharedDiskIdentity identity = identity(record.group(), record.volume());
+        // A served disk was verified at its promotion. A new standby waits to learn which disk is the right one.
+        boolean skip = identity.isRecorded() ? isPrimary(record) : record.sync() == Sync.NEW;
+        if (!skip && Files.exists(device(record.volume()))) {
+            identity.require(isFormatted(record), call);
+        }
+        return isPrimary(record) ? record.linked(identity.link(record.session()), "", Optional.empty()) : record;
+    }
+
+    @Override
+    public List<Reason> findings(String group, Volume volume, Call call) throws HostException {
+        Optional<MirrorRecord> record = file(group, volume.name()).record();
+        if (record.isEmpty()) {
+            return List.of(new Reason(
+                    "MIRROR-MISSING",
+                    Weight.BLOCKS,
+                    "this appliance has no record of volume " + group + "/" + volume.name(),
+                    "sfo cdp show " + group + "/" + volume.name()));
+        }
+        return identity(group, volume).findings(record.get());
+    }
+
+    /** An existing file system of the volume's type becomes the volume. Nothing is written to the disk. */
+    @Override
+    public void adopt(String group, Volume volume, Call call) throws HostException {
+        RecordFile file = file(group, volume.name());
+        synchronized (file) {
+            create(group, volume, call);
+            reached(file, volume, call, device -> {
+                identity(group, volume).require(false, call);
+                return device;
+            });
+        }
+    }
+
     /** Nothing is made: the device is there. */
     @Override
     public void create(String group, Volume volume, Call call) throws HostException {
@@ -364,10 +432,14 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
                             + ", which every member reaches by this name: lsblk");
                 }
                 new Backing(device, volume).needFree();
+                identity(group, volume).requireUsable(call);
                 return device;
             });
             if (file.record().isEmpty()) {
+                identity(group, volume).forget();
                 save(file, MirrorRecord.fresh(group, volume));
+            } else {
+                save(file, file.need().of(volume)); // an earlier attempt may have named another path
             }
         }
     }
@@ -376,7 +448,15 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
     @Override
     public void format(String group, Volume volume, Call call) throws HostException {
         Path point = data.resolve(group).resolve(volume.name() + ".format");
+        SharedDiskIdentity identity = identity(group, volume);
+        RecordFile file = file(group, volume.name());
+        synchronized (file) {
+            identity.require(false, call);
+        }
         FileSystems.makeIfNone(exec, device(volume), group, volume, point, call);
+        synchronized (file) {
+            identity.require(true, call);
+        }
     }
 
     @Override
@@ -392,6 +472,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
                 leave(file, record.get(), call);
             }
             file.forget(); // the disk is not ours to empty
+            identity(group, volume).forget();
         }
     }
 
@@ -423,6 +504,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
             MirrorRecord record = file.need();
             Claims.refuseStale(record, claim);
             if (!isPrimary(record)) {
+                identity(group, volume).learn(link);
                 save(
                         file,
                         record.of(volume)

@@ -114,7 +114,7 @@ class ReservationsTest {
     }
 
     private SharedDisk host(String data, Reservations reservations) throws Exception {
-        Exec exec = new Exec();
+        Exec exec = SharedDiskIdentityTest.withTextDisks();
         SharedDisk host =
                 new SharedDisk(folder.resolve(data), "10.0.0.1", exec, reservations, new IscsiSessions(exec, folder));
         host.create(GROUP, volume, call());

@@ -63,6 +63,7 @@ class SharedDiskTest extends CommandsContract<PrimaryVolume> {
         b = new SharedDisk(folder.resolve("b"), "10.0.0.2", exec);
         a.create(GROUP, volume, call());
         b.create(GROUP, volume, call());
+        exec.need(call(), "mkfs.ext4", "-q", device.toString());
     }
 
     @Override
@@ -125,6 +126,7 @@ class SharedDiskTest extends CommandsContract<PrimaryVolume> {
 
     @Test
     void whatIsOnItIsKeptAndSeenByTheOther() throws Exception {
+        exec.need(call(), "wipefs", "--all", device.toString());
         a.format(GROUP, volume, call());
         Adapter<MountedVolume> mounts = new FileSystemMount(exec, (group, on) -> SharedDisk.device(on));
         MountedVolume here =
@@ -146,6 +148,18 @@ class SharedDiskTest extends CommandsContract<PrimaryVolume> {
         } finally {
             mounts.revert(here, before, call());
         }
+    }
+
+    @Test
+    void anotherFileSystemAtThePathIsLeftUntouched() throws Exception {
+        apply();
+        takeAway();
+        exec.need(call(), "mkfs.ext4", "-qF", device.toString());
+        Path before = Files.copy(device, folder.resolve("before"));
+        assertIs(b.reach(GROUP, volume, call()).state(), Role.IDLE, Sync.FAILED);
+        assertThatThrownBy(() -> b.apply(resource(), call())).hasMessageContaining("is not the disk of volume");
+        assertThatThrownBy(() -> b.format(GROUP, volume, call())).hasMessageContaining("is not the disk of volume");
+        assertThat(Files.mismatch(before, device)).isEqualTo(-1);
     }
 
     /** Both say what it was, and what to do, when its cable is gone. */

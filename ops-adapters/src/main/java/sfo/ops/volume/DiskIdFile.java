@@ -1,0 +1,60 @@
+package sfo.ops.volume;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Durable;
+
+/** The identity of a shared disk or DRBD backing device, stored as {@code VOLUME.disk-id} beside the mirror record. */
+record DiskIdFile(Path path) {
+    /**
+     * @param uuid of the file system or pool
+     * @param wwid of the hardware, which tells a disk from its clones; empty if unknown
+     */
+    record Id(String uuid, String wwid) {}
+
+    static DiskIdFile of(Path data, String group, String volume) {
+        return new DiskIdFile(data.resolve(group).resolve(volume + ".disk-id"));
+    }
+
+    Optional<Id> read() throws HostException {
+        if (!Files.exists(path)) {
+            return Optional.empty();
+        }
+        try {
+            Map<String, String> tags = DiskContent.tags(Files.readString(path));
+            String uuid = tags.getOrDefault("UUID", "");
+            if (uuid.isEmpty()) {
+                throw new IOException("expected a line UUID=...");
+            }
+            return Optional.of(new Id(uuid, tags.getOrDefault("WWID", "")));
+        } catch (IOException e) {
+            throw new HostException(
+                    "cannot read " + path + ": " + e.getMessage()
+                            + ". Verify the volume's disk with lsblk -f, then run: rm " + path,
+                    e);
+        }
+    }
+
+    void write(Id id) throws HostException {
+        try {
+            Durable.write(path, ("UUID=" + id.uuid() + "\nWWID=" + id.wwid() + "\n").getBytes(StandardCharsets.UTF_8));
+        } catch (IOException e) {
+            throw new HostException("cannot write " + path + ": " + e.getMessage(), e);
+        }
+    }
+
+    void delete() throws HostException {
+        try {
+            if (Files.exists(path)) {
+                Durable.delete(path);
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot remove " + path + ": " + e.getMessage(), e);
+        }
+    }
+}
