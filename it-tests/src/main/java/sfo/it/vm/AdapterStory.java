@@ -62,6 +62,11 @@ final class AdapterStory {
         refusals();
         hands.done("what refuses says why");
         lost.addAll(hands.missing("a", acknowledged));
+        unsafeSettings();
+        wrongDisk();
+        reinstall();
+        lost.addAll(hands.missing("b", acknowledged));
+        hands.done("b is restored without a peer");
         return new Report(Scenario.adapter, acknowledged.size(), lost, List.of(), hands.millis());
     }
 
@@ -95,6 +100,35 @@ final class AdapterStory {
 
         lab.must("a", "cd " + VolumeHand.MOUNT + "; setsid sh -c 'sleep 600 &' >/dev/null 2>&1");
         Hands.expect(hands.ask("a", 3, "release"), "sleep");
+    }
+
+    /** The settings are changed in the kernel only, and must still be reported when the primary is dead. */
+    private void unsafeSettings() throws IOException {
+        Hands.expect(hands.ask("b", 3, "destroy", "create", "findings"), "found []");
+        lab.must("b", "drbdadm net-options --protocol=A --ko-count=0 r0");
+        lab.cutPower("a");
+        lab.must("b", "true" + until("cstate", "WFConnection"));
+        String found = hands.ask("b", 3, "findings");
+        Hands.expect(found, "MIRROR-ASYNC");
+        Hands.expect(found, "DRBD-MAY-STALL");
+    }
+
+    private void wrongDisk() throws IOException {
+        lab.must(
+                "b",
+                "drbdadm down r0 && truncate -s 16M /run/other && mkfs.ext4 -q /run/other"
+                        + " && cp /etc/drbd.conf /run/drbd.conf && sed 's,/dev/ubdb,/run/other,; s/protocol C/protocol B/' /run/drbd.conf >/etc/drbd.conf");
+        String refused = hands.ask("b", 4, "findings", "promote");
+        Hands.expect(refused, "uses protocol B");
+        Hands.expect(refused, "promote is refused: /run/other is not the disk of volume g1/tank");
+        lab.must("b", "cp /run/drbd.conf /etc/drbd.conf");
+    }
+
+    /** The survivor writes standalone, loses its records and is restored from its disk. */
+    private void reinstall() throws IOException {
+        Hands.expect(hands.ask("b", 4, "serve", "release", "destroy"), "destroy: IDLE NEW");
+        lab.must("b", "drbdadm down r0");
+        Hands.expect(hands.ask("b", 5, "adopt", "serve"), "serve: PRIMARY SOLO");
     }
 
     /** The side that notices a split brain first; the other one may wait for it. */

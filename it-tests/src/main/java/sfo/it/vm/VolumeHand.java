@@ -126,6 +126,9 @@ final class VolumeHand {
                 System.out.println("unguarded: "
                         + mirror.reach(GROUP, volume, call).unguarded().orElse("no"));
             case "create" -> mirror.create(GROUP, volume, call);
+            case "adopt" -> mirror.adopt(GROUP, volume, call);
+            case "destroy" -> mirror.destroy(GROUP, volume, call);
+            case "findings" -> System.out.println("found " + mirror.findings(GROUP, volume, call));
             case "format" -> mirror.format(GROUP, volume, call);
             case "serve" -> {
                 mirror.primary().apply(primary, call);

@@ -29,6 +29,7 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Reason;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource;
@@ -110,7 +111,11 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
 
     DrbdSide side(String group, String volume) {
         return sides.computeIfAbsent(
-                group + "/" + volume, key -> new DrbdSide(exec, new RecordFile(group, volume, data.resolve(group))));
+                group + "/" + volume,
+                key -> new DrbdSide(
+                        exec,
+                        new RecordFile(group, volume, data.resolve(group)),
+                        new DrbdDisk(exec, DiskIdFile.of(data, group, volume), group)));
     }
 
     /** What DRBD and the agent need here; nothing where no volume is on DRBD. */
@@ -187,6 +192,14 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         if (is.sync() == Sync.REPLICATING) {
             side.file.alive(QemuMirror.now());
         }
+        if (is.sync() == Sync.REPLICATING || (is.role() == Role.PRIMARY && is.sync() != Sync.FAILED)) {
+            try {
+                side.disk.learn(record.volume(), call);
+            } catch (HostException e) {
+                // The state must still be recorded. The next probe tries again.
+                LOG.warn("Cannot record the disk identity of {}/{}: {}", is.group(), is.volume(), e.getMessage());
+            }
+        }
         boolean ended = record.role() == Role.PRIMARY && is.role() != Role.PRIMARY;
         if (ended || is.sync() == Sync.FAILED || is.sync() == record.sync()) {
             return false;
@@ -205,7 +218,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         synchronized (side) {
             Optional<MirrorRecord> record = side.file.record();
             if (record.isEmpty()) {
-                return side.state(MirrorRecord.fresh(group, volume), call).explained("not created here");
+                return Unrecorded.state(group, volume);
             }
             try {
                 examine(side, call);
@@ -227,15 +240,47 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     }
 
     @Override
-    public void create(String group, Volume volume, Call call) throws HostException {
+    public List<Reason> findings(String group, Volume volume, Call call) {
         DrbdSide side = side(group, volume.name());
         synchronized (side) {
-            DrbdStatus now = side.up(volume, call);
+            return side.findings(volume, call);
+        }
+    }
+
+    @Override
+    public void create(String group, Volume volume, Call call) throws HostException {
+        register(group, volume, false, call);
+    }
+
+    /** This copy is going to be served, so it may have writes that its peer lacks, as after the loss of that peer. */
+    @Override
+    public void adopt(String group, Volume volume, Call call) throws HostException {
+        register(group, volume, true, call);
+    }
+
+    private void register(String group, Volume volume, boolean source, Call call) throws HostException {
+        DrbdSide side = side(group, volume.name());
+        synchronized (side) {
             boolean ours = side.file.record().isPresent();
-            boolean alone = !ours && !now.isConnected() && side.wroteAlone(volume, call);
+            if (!ours) {
+                side.disk.forget();
+            }
+            DrbdStatus now = side.up(volume, call);
+            boolean alone = !source && !ours && !now.isConnected() && side.wroteAlone(volume, call);
             Optional<String> unfit = DrbdStates.unfit(DrbdSide.resource(volume), now, ours, alone);
             if (unfit.isPresent()) {
                 throw new HostException(unfit.get());
+            }
+            if (!ours && now.isStandAlone()) {
+                if (now.disk().equals("Diskless")) {
+                    // Connecting would attach the disk, unchecked.
+                    String resource = DrbdSide.resource(volume);
+                    throw new HostException(
+                            "DRBD resource " + resource + " has no disk attached. Run: drbdadm attach " + resource);
+                }
+                if (now.isInconsistent()) {
+                    side.disk.requireBlank(volume, call);
+                }
             }
             side.connect(volume, call);
             if (side.file.record().isEmpty()) {
@@ -260,11 +305,13 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     public void destroy(String group, Volume volume, Call call) throws HostException {
         DrbdSide side = side(group, volume.name());
         synchronized (side) {
-            if (side.status(volume, call).filter(DrbdStatus::isPrimary).isPresent()) {
+            if (side.file.record().isPresent()
+                    && side.status(volume, call).filter(DrbdStatus::isPrimary).isPresent()) {
                 throw new HostException("volume " + volume.name() + " of group " + group
                         + " is primary here: release it first (sfo group destroy " + group + ")");
             }
             side.file.forget(); // the resource is not ours to remove
+            side.disk.forget();
         }
     }
 
@@ -279,7 +326,10 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                         + record.claim().tag() + ": it takes no writes of another primary; release it first");
             }
             Claims.refuseStale(record, claim);
-            if (!now.isConnected() && side.wroteAlone(volume, call)) {
+            if (!now.isConnected() && !now.isInconsistent()) {
+                side.disk.requireSame(volume, call);
+            }
+            if (!now.isConnected() && !side.isDiscarding(now) && side.wroteAlone(volume, call)) {
                 keep(side, record, call);
                 side.giveUp(volume, call); // whoever asks was allowed to
             }
@@ -404,7 +454,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         DrbdSide side = side(group, volume.name());
         synchronized (side) {
             if (side.status(volume, call).filter(DrbdStatus::isPrimary).isPresent()) {
-                side.admin(volume, call, "disconnect");
+                side.adminReplica(volume, call, "disconnect");
                 side.file.save(side.file.need().linked("", "", Optional.empty()));
                 examine(side, call);
             }
@@ -416,7 +466,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     public void distrust(String group, Volume volume, Call call) throws HostException {
         DrbdSide side = side(group, volume.name());
         synchronized (side) {
-            side.admin(volume, call, "invalidate-remote");
+            side.adminReplica(volume, call, "invalidate-remote");
         }
     }
 

@@ -11,6 +11,7 @@ import sfo.protocol.json.Json;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Reason;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.PrimaryVolume;
 
@@ -74,6 +75,13 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
                         + " is inconsistent: a resynchronisation was under way and is not complete; never to be promoted."
                         + " Bring its primary back first");
             }
+            if (!now.isPrimary()) {
+                side.disk.requireSame(resource.volume(), call);
+                if (!now.quorum()) {
+                    Reason reason = DrbdFindings.noQuorum(DrbdSide.resource(resource.volume()));
+                    throw new HostException(reason.text() + ". " + reason.mend());
+                }
+            }
             side.file.save(promoted(record, resource, now));
             if (now.isPrimary()) {
                 return;
@@ -81,7 +89,7 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
             boolean handedOver = now.isEqual() && now.peerRole().equals("Secondary");
             if (!handedOver && !now.connection().equals("StandAlone")) {
                 // by force: a former primary that is asked would have this side outdated, and a dead one is waited for
-                side.admin(resource.volume(), call, "disconnect", "--force");
+                side.adminReplica(resource.volume(), call, "disconnect", "--force");
             }
             if (now.disk().equals("Outdated")) {
                 side.admin(resource.volume(), call, "primary", "--force"); // an operator accepted what it lacks

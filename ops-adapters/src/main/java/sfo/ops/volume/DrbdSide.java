@@ -1,5 +1,6 @@
 package sfo.ops.volume;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -8,12 +9,15 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.Volume;
 
 /** One volume on DRBD here: its record, and the commands of its resource. Everything is called with its monitor held. */
 final class DrbdSide {
     private final Exec exec;
     final RecordFile file;
+    final DrbdDisk disk;
     /** The copy that is being made of what it has alone. */
     @Nullable
     Kept kept;
@@ -21,9 +25,13 @@ final class DrbdSide {
     /** The record when the kernel was last asked. */
     Optional<MirrorRecord> looked = Optional.empty();
 
-    DrbdSide(Exec exec, RecordFile file) {
+    /** Whether this agent's last connection attempt carries {@code --discard-my-data}. */
+    private boolean discarding;
+
+    DrbdSide(Exec exec, RecordFile file, DrbdDisk disk) {
         this.exec = exec;
         this.file = file;
+        this.disk = disk;
     }
 
     static String resource(Volume volume) {
@@ -43,16 +51,57 @@ final class DrbdSide {
         return exec.need(call, argv).strip();
     }
 
+    /** Runs drbdadm on the connection to the other appliance only. A tiebreaker must stay connected to keep quorum. */
+    String adminReplica(Volume volume, Call call, String... arguments) throws HostException {
+        List<String> argv = new ArrayList<>(List.of("drbdadm"));
+        argv.addAll(List.of(arguments));
+        argv.addAll(configured(volume, call).replicaConnections(volume));
+        return exec.need(call, argv, "").strip();
+    }
+
+    private DrbdSettings configured(Volume volume, Call call) throws HostException {
+        return DrbdSettings.configured(admin(volume, call, "--dry-run", "up"));
+    }
+
+    /** Checks both the configuration and the kernel, which differ until {@code drbdadm adjust} is run. */
+    List<Reason> findings(Volume volume, Call call) {
+        List<Reason> reasons = new ArrayList<>();
+        try {
+            reasons.addAll(DrbdFindings.of(file.group, volume, configured(volume, call)));
+            Optional<DrbdStatus> now = status(volume, call);
+            if (now.isPresent()) {
+                String shown = exec.need(call, "drbdsetup", "show", resource(volume));
+                reasons.addAll(DrbdFindings.of(file.group, volume, DrbdSettings.running(shown)));
+                if (!now.get().quorum()) {
+                    reasons.add(DrbdFindings.noQuorum(resource(volume)));
+                }
+            }
+            if (now.filter(status -> status.isPrimary() || status.isInconsistent())
+                    .isEmpty()) {
+                disk.requireSame(volume, call);
+            }
+        } catch (HostException e) {
+            reasons.add(new Reason(
+                    "MIRROR-UNFIT",
+                    Weight.BLOCKS,
+                    String.valueOf(e.getMessage()),
+                    "Check the configuration: drbdadm dump " + resource(volume)));
+        }
+        return reasons.stream().distinct().toList();
+    }
+
     Optional<DrbdStatus> status(Volume volume, Call call) throws HostException {
         Exec.Output said = exec.run(call, "drbdsetup", "events2", "--now", "--statistics", resource(volume));
         // without the kernel's module nothing is up
-        return said.ok() ? DrbdStatus.parse(said.out()) : Optional.empty();
+        return said.ok() ? DrbdStatus.parse(said.out(), volume.backing().keySet()) : Optional.empty();
     }
 
     /** Whether DRBD remembers writes that the other side never got: the second of its identifiers is not zero. */
     boolean wroteAlone(Volume volume, Call call) throws HostException {
-        String[] identifiers = admin(volume, call, "get-gi").split(":", -1);
-        return identifiers.length > 1 && !identifiers[1].matches("0*");
+        return adminReplica(volume, call, "get-gi")
+                .lines()
+                .map(line -> line.split(":", -1))
+                .anyMatch(identifiers -> identifiers.length > 1 && !identifiers[1].matches("0*"));
     }
 
     MirrorState state(MirrorRecord of, Call call) throws HostException {
@@ -66,8 +115,13 @@ final class DrbdSide {
     DrbdStatus up(Volume volume, Call call) throws HostException {
         Optional<DrbdStatus> now = status(volume, call);
         if (now.isEmpty()) {
+            disk.requireSame(volume, call);
             exec.run(call, "modprobe", "drbd"); // what fails is said by the next one
-            for (String part : List.of("new-resource", "new-minor", "attach")) {
+            // The steps of drbdadm up, without connect.
+            List<String> parts = configured(volume, call).version9()
+                    ? List.of("new-resource", "new-minor", "new-peer", "new-path", "peer-device-options", "attach")
+                    : List.of("new-resource", "new-minor", "attach");
+            for (String part : parts) {
                 admin(volume, call, part);
             }
             now = status(volume, call);
@@ -81,10 +135,25 @@ final class DrbdSide {
         admin(volume, call, "down");
         admin(volume, call, "invalidate");
         up(volume, call);
+        DrbdSettings settings = configured(volume, call);
+        if (settings.version9()) {
+            // DRBD 9 detects a split brain from the generation identifiers even if one disk is Inconsistent.
+            adminReplica(volume, call, "connect", "--discard-my-data");
+            discarding = true;
+            if (settings.peers().size() > 1) {
+                admin(volume, call, "adjust"); // reconnects the other peers
+            }
+        }
+    }
+
+    /** Whether {@link #giveUp} is waiting for the primary. Repeating it would abort the handshake. */
+    boolean isDiscarding(DrbdStatus now) {
+        return discarding && now.isInconsistent() && !now.isStandAlone();
     }
 
     void connect(Volume volume, Call call) throws HostException {
         if (up(volume, call).connection().equals("StandAlone")) {
+            discarding = false;
             admin(volume, call, "adjust");
         }
     }

@@ -42,9 +42,10 @@ final class DrbdStates {
             why = " has no side with good data yet; on the one that is right: drbdadm primary --force " + resource
                     + ", then drbdadm secondary " + resource;
         } else if (alone) {
-            why = " has writes here that its other side lacks, and is not connected; connect it first: drbdadm adjust "
-                    + resource + "; if both sides have some, drbdadm connect --discard-my-data " + resource
-                    + " gives up those of the side where it is typed";
+            why =
+                    " has writes here that its other side lacks, and is not connected; run on both appliances: drbdadm adjust "
+                            + resource + "; if both sides have some, drbdadm connect --discard-my-data " + resource
+                            + " gives up those of the side where it is typed";
         }
         return why.isEmpty() ? Optional.empty() : Optional.of("DRBD resource " + resource + why);
     }

@@ -1,0 +1,27 @@
+package sfo.ops.volume;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * One connection of a DRBD resource.
+ *
+ * @param diskless whether the peer has no disk by design, as a tiebreaker does
+ * @param values its settings or its status fields, depending on the source
+ */
+record DrbdPeer(String name, boolean diskless, Map<String, String> values) {
+    /** The peers that may be the other appliance: those with a disk, narrowed by the members' names if one matches. */
+    static List<DrbdPeer> replicas(List<DrbdPeer> peers, Set<String> members) {
+        List<DrbdPeer> withDisk =
+                peers.stream().filter(peer -> !peer.diskless()).toList();
+        List<DrbdPeer> named = withDisk.stream()
+                .filter(peer -> members.stream().anyMatch(member -> (peer.name() + ".").startsWith(member + ".")))
+                .toList();
+        return named.isEmpty() ? withDisk : named;
+    }
+
+    String value(String key) {
+        return values.getOrDefault(key, "");
+    }
+}
