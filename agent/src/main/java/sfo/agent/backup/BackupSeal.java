@@ -56,6 +56,10 @@ final class BackupSeal {
      * has to outlive them, and an appliance whose clock battery died must still be one to fail over from.
      */
     Optional<String> fault(ConfigBackup backup, String appliance) {
+        return fault(backup, appliance, false);
+    }
+
+    Optional<String> fault(ConfigBackup backup, String appliance, boolean anyAuthority) {
         X509Certificate signer;
         try {
             byte[] der = Base64.getDecoder().decode(backup.certificate());
@@ -64,7 +68,7 @@ final class BackupSeal {
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             return Optional.of("its certificate can't be read: " + e.getMessage());
         }
-        if (authorities.stream().noneMatch(a -> issuedBy(signer, a))) {
+        if (!anyAuthority && authorities.stream().noneMatch(a -> issuedBy(signer, a))) {
             return Optional.of("its certificate (" + signer.getSubjectX500Principal()
                     + ") was not issued by this group's authority ("
                     + authorities.get(0).getSubjectX500Principal() + ")");

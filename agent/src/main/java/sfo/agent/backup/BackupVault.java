@@ -2,6 +2,7 @@ package sfo.agent.backup;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.time.Clock;
 import java.time.Duration;
@@ -11,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -172,6 +174,33 @@ final class BackupVault {
 
     Inventory show(String appliance, long sequence) throws IOException, BadBackup {
         return load(index.find(appliance, sequence)).inventory();
+    }
+
+    String export(String appliance, OptionalLong sequence) throws IOException, BadBackup {
+        BackupRef ref = sequence.isPresent()
+                ? index.find(appliance, sequence.getAsLong())
+                : newest(appliance)
+                        .orElseThrow(() -> new BadBackup(
+                                "no good config backup of " + appliance + " is kept here; see: sfo backup list"))
+                        .ref();
+        return new String(BackupText.write(load(ref).backup()), StandardCharsets.UTF_8);
+    }
+
+    /** Line ends and surrounding blanks may have been changed by an editor or a mail program. */
+    Inventory read(String text, boolean trustSigner) throws BadBackup {
+        String lines = text.lines()
+                .map(String::strip)
+                .filter(line -> !line.isEmpty())
+                .collect(Collectors.joining("\n", "", "\n"));
+        ConfigBackup backup = BackupText.read(lines.getBytes(StandardCharsets.UTF_8));
+        BackupHeader header = BackupRules.header(backup.header());
+        Inventory inventory =
+                BackupRules.content(header, backup.payload(), seal.fault(backup, header.appliance(), true));
+        if (!trustSigner && seal.fault(backup, header.appliance()).isPresent()) {
+            throw new BadBackup(
+                    "it is intact, but was signed under another certificate authority; if you know where the file comes from, add --trust-signer");
+        }
+        return inventory;
     }
 
     List<String> diff(String appliance, long before, long after) throws IOException, BadBackup {

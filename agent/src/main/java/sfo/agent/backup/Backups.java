@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import sfo.agent.rules.BackupRules.Kept;
 import sfo.config.load.Settings;
 import sfo.protocol.control.Views.BackupView;
@@ -55,6 +56,13 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
     public record ListAll(ActorRef<StatusReply<List<BackupView>>> replyTo) implements Command {}
 
     public record Show(String appliance, long sequence, ActorRef<StatusReply<Inventory>> replyTo) implements Command {}
+
+    /** The text of a backup's file; by default of the newest good one. */
+    public record Export(String appliance, OptionalLong sequence, ActorRef<StatusReply<String>> replyTo)
+            implements Command {}
+
+    /** Verifies an exported backup. With {@code trustSigner}, its certificate may come from any authority. */
+    public record Read(String text, boolean trustSigner, ActorRef<StatusReply<Inventory>> replyTo) implements Command {}
 
     /** What differs, a line each; no lines if nothing does. */
     public record Diff(String appliance, long before, long after, ActorRef<StatusReply<List<String>>> replyTo)
@@ -183,6 +191,8 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
                 .onMessage(ListAll.class, this::onListAll)
                 .onMessage(Show.class, m -> answer(m.replyTo(), v -> v.show(m.appliance(), m.sequence())))
                 .onMessage(Diff.class, m -> answer(m.replyTo(), v -> v.diff(m.appliance(), m.before(), m.after())))
+                .onMessage(Export.class, m -> answer(m.replyTo(), v -> v.export(m.appliance(), m.sequence())))
+                .onMessage(Read.class, m -> answer(m.replyTo(), v -> v.read(m.text(), m.trustSigner())))
                 .onMessage(VerifyNow.class, m -> answer(m.replyTo(), BackupVault::verify))
                 .onMessage(NewestFor.class, m -> answer(m.replyTo(), v -> v.choose(m.appliance(), m.group())))
                 .onMessage(Hold.class, m -> answer(m.replyTo(), v -> v.hold(m.saga(), m.ref())))

@@ -23,7 +23,9 @@ import sfo.protocol.model.Names;
             BackupVerbs.ListVerb.class,
             BackupVerbs.Show.class,
             BackupVerbs.Diff.class,
-            BackupVerbs.Verify.class
+            BackupVerbs.Verify.class,
+            BackupExport.class,
+            BackupRestore.class
         })
 final class BackupVerbs extends Menu {
     @Command(
@@ -69,11 +71,15 @@ final class BackupVerbs extends Menu {
 
         final Answer fetch(String number) {
             Names.name("appliance", appliance);
-            if (!number.matches("\\d{1,18}")) {
-                throw new Invalid("backup", number, "a backup's number; see: sfo backup list");
-            }
-            return session().await(operations().backup(appliance, Long.parseLong(number)));
+            return session().await(operations().backup(appliance, sequence(number)));
         }
+    }
+
+    static long sequence(String number) {
+        if (!number.matches("\\d{1,18}")) {
+            throw new Invalid("backup", number, "a backup's number; see: sfo backup list");
+        }
+        return Long.parseLong(number);
     }
 
     @Command(

@@ -76,7 +76,7 @@ final class CdpCreate extends Verb {
             paramLabel = "sync|async",
             description =
                     "sync (default): a flush is acknowledged when it is durable on both sides. async: when it is on"
-                            + " the primary; a power cut of it loses the last writes.")
+                            + " the primary; the replica is not crash-consistent, and a failover needs --accept-loss.")
     String mode = "sync";
 
     @Option(
@@ -92,6 +92,12 @@ final class CdpCreate extends Verb {
             description =
                     "The block device or file below it on a member; by default a file in the agent's data folder.")
     Map<String, String> backing = new LinkedHashMap<>();
+
+    @Option(
+            names = "--wipe",
+            description =
+                    "Erase existing data on the backings. Without it, a backing that is not empty is refused, even with -y.")
+    boolean wipe;
 
     @Option(
             names = "--drbd",
@@ -218,8 +224,8 @@ final class CdpCreate extends Verb {
                     "the name of a new dataset, such as tank/home, where tank is a ZFS pool on every member: letters,"
                             + " digits and _ . : - in each part, at most 180 in all");
         }
-        Requests.NewVolumes request =
-                new Requests.NewVolumes(group.name(), List.of(volume(group, volume, bytes, backing)), Optional.empty());
+        Requests.NewVolumes request = new Requests.NewVolumes(
+                group.name(), List.of(volume(group, volume, bytes, backing)), Optional.empty(), wipe);
         return follow(
                 "creation of volume " + volume,
                 group.name(),
@@ -330,14 +336,15 @@ final class CdpCreate extends Verb {
             throw new Invalid(
                     option,
                     what,
-                    "no --backing, --mode or --on-link-loss, which are those of our own mirror, no other such option,"
+                    "no --backing, --wipe, --mode or --on-link-loss, which are those of our own mirror, no other such option,"
                             + " and not --fs zfs on btrfs");
         }
         group.members().forEach(member -> backing.put(member, kind + what));
     }
 
     private boolean isOfOurMirror() {
-        return !backing.isEmpty()
+        return wipe
+                || !backing.isEmpty()
                 || (btrfs != null && fs.equalsIgnoreCase("zfs"))
                 || !mode.equals("sync")
                 || !onLinkLoss.equals("solo");

@@ -81,17 +81,25 @@ final class CdpVerbs extends Menu {
             description = "Mirrored volumes and their state, with since when a replica may be behind.",
             footer = {"", "Examples:", "  sfo cdp show", "  sfo cdp show tank"})
     static final class Show extends LookVerbs.Look {
-        @Parameters(arity = "0..1", paramLabel = "[GROUP/]VOLUME", description = "Only this one.")
+        @Parameters(
+                arity = "0..1",
+                paramLabel = "[GROUP/]VOLUME",
+                description = "Only this volume, or the volumes of this group.")
         @Nullable
         String name;
 
         @Override
         Answer run() {
             List<MirrorTable.Row> all = MirrorTable.rows(groups());
+            boolean isGroup = name != null
+                    && all.stream().noneMatch(row -> row.volume().name().equals(name))
+                    && definition(name).isPresent();
             List<MirrorTable.Row> shown = all.stream()
-                    .filter(row -> name == null || row.isNamed(name))
+                    .filter(row -> name == null
+                            || row.isNamed(name)
+                            || (isGroup && row.name().startsWith(name + "/")))
                     .toList();
-            if (shown.isEmpty() && name != null) {
+            if (shown.isEmpty() && name != null && !isGroup) {
                 throw new Invalid(
                         "volume",
                         name,

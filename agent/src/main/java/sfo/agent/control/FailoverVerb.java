@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
@@ -82,6 +83,9 @@ final class FailoverVerb extends FailoverVerbs.OnGroup {
     @Option(names = "--all", description = "Every group that another appliance holds, one after the other.")
     boolean all;
 
+    @Mixin
+    FailoverVerbs.Skip skip = new FailoverVerbs.Skip();
+
     @Override
     Answer run() {
         if (all && group != null) {
@@ -101,6 +105,9 @@ final class FailoverVerb extends FailoverVerbs.OnGroup {
         }
         if (plan != null) {
             throw new Session.Usage("--plan \"" + plan + "\" and --all: expected a hash for one group");
+        }
+        if (!skip.typed.isEmpty()) {
+            throw new Session.Usage("--skip and --all: expected --skip with one GROUP");
         }
         return every();
     }
@@ -172,7 +179,8 @@ final class FailoverVerb extends FailoverVerbs.OnGroup {
                 Optional.ofNullable(override),
                 acceptLoss,
                 dryRun,
-                fence);
+                fence,
+                skip.resolve(this, name));
         return follow("failover", name, news -> operations().failover(request, operator(), news));
     }
 

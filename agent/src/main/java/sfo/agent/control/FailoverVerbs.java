@@ -1,10 +1,13 @@
 package sfo.agent.control;
 
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import sfo.agent.rules.SkipRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
@@ -12,6 +15,20 @@ import sfo.protocol.control.Views;
 /** Failing over, back, and what is looked at before. */
 final class FailoverVerbs {
     private FailoverVerbs() {}
+
+    /** The {@code --skip} option of failover and resume. */
+    static final class Skip {
+        @Option(
+                names = "--skip",
+                paramLabel = "RESOURCE",
+                description =
+                        "Leave this offline and serve the rest: NAME, smb:NAME, nfs:NAME, target:NAME, lun:TARGET/NUMBER or service:NAME. Repeatable.")
+        List<String> typed = new ArrayList<>();
+
+        List<String> resolve(Verb verb, String group) {
+            return typed.isEmpty() ? List.of() : SkipRules.resolve(verb.known(group), typed);
+        }
+    }
 
     abstract static class OnGroup extends Verb {
         @Parameters(arity = "0..1", paramLabel = "GROUP", description = "The group's name.")
@@ -96,10 +113,14 @@ final class FailoverVerbs {
             },
             footer = {"", "Example: sfo resume g1 --reason \"b is off for repair\""})
     static final class Resume extends OnGroup {
+        @Mixin
+        Skip skip = new Skip();
+
         @Override
         Answer run() {
             String name = group(group);
-            return follow("resume", name, news -> operations().resume(name, operator(), news));
+            return follow(
+                    "resume", name, news -> operations().resume(name, skip.resolve(this, name), operator(), news));
         }
     }
 

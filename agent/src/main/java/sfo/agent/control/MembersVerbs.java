@@ -57,6 +57,10 @@ final class MembersVerbs {
         @Nullable
         String override;
 
+        boolean wipes() {
+            return false;
+        }
+
         Answer change(
                 Optional<String> out,
                 Optional<String> in,
@@ -76,7 +80,7 @@ final class MembersVerbs {
                 return Session.unchanged();
             }
             Requests.MembersChange change =
-                    new Requests.MembersChange(name, out, in, nics, backing, Optional.ofNullable(override));
+                    new Requests.MembersChange(name, out, in, nics, backing, Optional.ofNullable(override), wipes());
             return follow("change", name, news -> operations().changeMembers(change, operator(), news));
         }
     }
@@ -133,11 +137,13 @@ final class MembersVerbs {
             description = {
                 "One appliance in the place of another, also as the home. Typed on the holder; clients notice nothing.",
                 "Mirrors go to the new one: until they are in sync there, the group can't be taken over. What the former"
-                        + " one has of volumes stays on it."
+                        + " one has of volumes stays on it.",
+                "With the same name twice: rebuild the missing replicas of a standby that was reinstalled or has a new disk, or change its NIC."
             },
             footer = {
                 "",
                 "Examples:",
+                "  sfo group replace g1 a a",
                 "  sfo group replace g1 a c --nic eth0",
                 "  sfo group replace g1 a c --backing tank=/dev/vg0/tank --override \"a burnt down\""
             })
@@ -158,21 +164,35 @@ final class MembersVerbs {
                         "The device or file below a volume's replica on the new one; by default a file of its own.")
         List<String> backing = new ArrayList<>();
 
+        @Option(names = "--wipe", description = "Erase existing data on the new backings. Intact replicas are kept.")
+        boolean wipe;
+
+        @Override
+        boolean wipes() {
+            return wipe;
+        }
+
         @Override
         Answer run() {
-            Map<String, String> paths = new HashMap<>();
-            for (String text : backing) {
-                int equals = text.indexOf("=/");
-                if (equals < 1 || paths.put(text.substring(0, equals), text.substring(equals + 1)) != null) {
-                    throw new Invalid("backing", text, "VOLUME=/absolute/path, once for each volume");
-                }
-            }
             return change(
                     Optional.of(old),
                     Optional.of(member),
                     form.nics(),
-                    paths,
-                    "replace " + old + " by " + member + " in group " + group + "?");
+                    backings(backing),
+                    (old.equals(member) ? "rebuild " + member : "replace " + old + " by " + member) + " in group "
+                            + group + "?");
         }
+    }
+
+    /** Parses {@code VOLUME=PATH} arguments. */
+    static Map<String, String> backings(List<String> backing) {
+        Map<String, String> paths = new HashMap<>();
+        for (String text : backing) {
+            int equals = text.indexOf("=/");
+            if (equals < 1 || paths.put(text.substring(0, equals), text.substring(equals + 1)) != null) {
+                throw new Invalid("backing", text, "VOLUME=/absolute/path, once for each volume");
+            }
+        }
+        return paths;
     }
 }

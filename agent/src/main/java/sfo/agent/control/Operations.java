@@ -3,6 +3,7 @@ package sfo.agent.control;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import sfo.protocol.control.Answer;
@@ -101,7 +102,7 @@ public interface Operations {
 
     CompletionStage<Answer> undo(Requests.Undo undo, Requests.Operator by, Consumer<Progress> progress);
 
-    CompletionStage<Answer> resume(String group, Requests.Operator by, Consumer<Progress> progress);
+    CompletionStage<Answer> resume(String group, List<String> skip, Requests.Operator by, Consumer<Progress> progress);
 
     CompletionStage<Answer> resolve(String group, Requests.Operator by);
 
@@ -119,6 +120,19 @@ public interface Operations {
 
     /** The body is the {@link sfo.protocol.model.Inventory} in it. */
     CompletionStage<Answer> backup(String appliance, long sequence);
+
+    /** The body is the text of the backup's file; by default of the newest good one. */
+    CompletionStage<Answer> exportBackup(String appliance, OptionalLong sequence);
+
+    /** Verifies an exported backup. The body is its {@link sfo.protocol.model.Inventory}. */
+    CompletionStage<Answer> readBackup(String text, boolean trustSigner);
+
+    /** Gives an existing group the shares, targets and services of a backup. */
+    CompletionStage<Answer> rollBack(GroupDefinition backup, Requests.Operator by);
+
+    /** Serves a group that no appliance knows any more, from this appliance's data disks. */
+    CompletionStage<Answer> recoverGroup(
+            GroupDefinition backup, boolean dryRun, Requests.Operator by, Consumer<Progress> progress);
 
     /** Reads and checks every kept backup again. */
     CompletionStage<Answer> verifyBackups();

@@ -344,6 +344,11 @@ public final class NamespaceLab implements Lab {
         network.ip("link set p0" + appliance + " down\nlink set p1" + appliance + " down\n");
     }
 
+    /** Creates the appliance's NIC on the clients' network again, after it was deleted. */
+    public synchronized void addClientNic(String appliance) throws IOException {
+        plug(appliance, sandbox(appliance), Map.of("eth0", at(appliance).host() + "/24"));
+    }
+
     /** Puts them in again. */
     public synchronized void plug(String appliance) throws IOException {
         network.ip("link set p0" + appliance + " up\nlink set p1" + appliance + " up\n");

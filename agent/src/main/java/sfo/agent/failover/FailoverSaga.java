@@ -213,7 +213,7 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
         } else if (command instanceof Look) {
             look(state);
         } else if (command instanceof LookedAt at) {
-            return lookedAt(at.seen());
+            return lookedAt(state, at.seen());
         } else if (command instanceof Mended mended) {
             if (mended.broken().isEmpty()) {
                 missing = List.of(); // one that ends again is looked at twice again
@@ -264,8 +264,8 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
                 (seen, e) -> e == null ? new LookedAt(seen) : new Mended(List.of(cause(e))));
     }
 
-    private Effect<SagaEvent, SagaState> lookedAt(Looking.Seen seen) {
-        List<Step> mend = LookRules.toMend(seen.missing(), missing);
+    private Effect<SagaEvent, SagaState> lookedAt(SagaState state, Looking.Seen seen) {
+        List<Step> mend = LookRules.inRepairOrder(LookRules.toMend(seen.missing(), missing), state.plan());
         missing = seen.missing();
         if (mend.isEmpty()) {
             return looked(seen.broken());

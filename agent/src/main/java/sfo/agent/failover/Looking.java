@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import sfo.protocol.plan.Phase;
 import sfo.protocol.plan.Step;
 
 /** Looks whether what was done still holds, and makes some of it hold again. */
@@ -51,13 +52,16 @@ final class Looking {
             StepRunner runner, String saga, List<Step> steps, Supplier<String> unless) {
         CompletionStage<List<String>> sofar = CompletableFuture.completedFuture(List.of());
         for (Step step : steps) {
-            sofar = sofar.thenCompose(wrong -> runner.settle(saga, step, unless).thenApply(outcome -> {
-                List<String> more = new ArrayList<>(wrong);
-                if (!outcome.ok()) {
-                    more.add(step.resource().title() + ": " + outcome.error());
-                }
-                return List.copyOf(more);
-            }));
+            // An interface opens only if all earlier steps succeeded.
+            sofar = sofar.thenCompose(wrong -> !wrong.isEmpty() && step.phase() != Phase.SERVERS
+                    ? CompletableFuture.completedFuture(wrong)
+                    : runner.settle(saga, step, unless).thenApply(outcome -> {
+                        List<String> more = new ArrayList<>(wrong);
+                        if (!outcome.ok()) {
+                            more.add(step.resource().title() + ": " + outcome.error());
+                        }
+                        return List.copyOf(more);
+                    }));
         }
         return sofar;
     }

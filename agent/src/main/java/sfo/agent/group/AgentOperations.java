@@ -11,12 +11,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
@@ -28,6 +28,8 @@ import sfo.agent.rules.DefinitionRules;
 import sfo.agent.rules.GroupRules.Standing;
 import sfo.agent.rules.GroupViews;
 import sfo.agent.rules.Planner;
+import sfo.agent.rules.RestoreRules;
+import sfo.agent.rules.UndoRules;
 import sfo.agent.rules.member.MemberRules;
 import sfo.agent.rules.member.Wish;
 import sfo.config.load.Settings;
@@ -59,6 +61,8 @@ public final class AgentOperations implements Operations {
     private final MemberOperations membership;
     private final AutoOperations auto;
     private final Discovery discovery;
+    private final HealthChecks health;
+    private final ShareOperations shares;
     final PrerequisiteChecks prerequisites = new PrerequisiteChecks(this);
 
     public AgentOperations(AgentContext agent, GroupsPart part) {
@@ -68,44 +72,43 @@ public final class AgentOperations implements Operations {
         this.targets = new TargetOperations(part, this);
         this.membership = new MemberOperations(this, volumes);
         this.auto = new AutoOperations(part, this);
+        this.health = new HealthChecks(part, this);
+        this.shares = new ShareOperations(part, this);
         this.discovery = new Discovery(part.runner(), this);
     }
 
     @Override
     public CompletionStage<Views.StatusView> status() {
+        CompletionStage<Services.Shown> services = auto.shown();
         return snapshots()
-                .thenCompose(snapshots -> discovery.served(snapshots).thenApply(found -> new Known(snapshots, found)))
+                .thenCompose(snapshots -> {
+                    CompletionStage<Around> around = discovery.served(snapshots).thenCombine(services, Around::new);
+                    List<CompletableFuture<Views.GroupView>> groups = snapshots.stream()
+                            .filter(s -> s.state().definition().stream().anyMatch(d -> d.hasVoter(self()))
+                                    && !s.state().destroyed())
+                            .map(s ->
+                                    health.unusable(s).thenCombine(around, (unusable, rest) -> view(s, unusable, rest)))
+                            .toList();
+                    return CompletableFuture.allOf(groups.toArray(CompletableFuture[]::new))
+                            .thenApply(done ->
+                                    groups.stream().map(CompletableFuture::join).toList());
+                })
                 .thenCombine(
-                        members().thenCombine(auto.shown(), Around::new),
-                        (known, around) -> new Views.StatusView(
-                                self(),
-                                agent.version(),
-                                agent.bootIdentity(),
-                                around.members(),
-                                known.groups().stream()
-                                        .filter(s ->
-                                                s.state().definition().stream().anyMatch(d -> d.hasVoter(self()))
-                                                        && !s.state().destroyed())
-                                        .map(s -> GroupViews.view(
-                                                s,
-                                                self(),
-                                                wrong(s, around.services()),
-                                                known.found().getOrDefault(name(s), List.of())))
-                                        .toList()));
+                        members(),
+                        (groups, members) ->
+                                new Views.StatusView(self(), agent.version(), agent.bootIdentity(), members, groups));
     }
 
     /** @param found by group, what its patterns match and what stays behind */
-    private record Known(List<GroupViews.Known> groups, Map<String, List<Reason>> found) {}
+    private record Around(Map<String, List<Reason>> found, Services.Shown services) {}
 
-    private record Around(List<Views.MemberView> members, Services.Shown services) {}
-
-    private static String name(GroupViews.Known s) {
-        return s.state().definition().orElseThrow().name();
-    }
-
-    private List<Reason> wrong(GroupViews.Known s, Services.Shown services) {
-        return Stream.concat(diskFault().stream(), services.wrong().getOrDefault(name(s), List.of()).stream())
+    private Views.GroupView view(GroupViews.Known s, List<Reason> unusable, Around around) {
+        String name = s.state().definition().orElseThrow().name();
+        List<Reason> faults = Stream.of(
+                        diskFault(), unusable, around.services().wrong().getOrDefault(name, List.of()))
+                .flatMap(List::stream)
                 .toList();
+        return GroupViews.view(s, self(), faults, around.found().getOrDefault(name, List.of()));
     }
 
     private List<Reason> diskFault() {
@@ -169,10 +172,16 @@ public final class AgentOperations implements Operations {
 
     @Override
     public CompletionStage<List<Views.SurveyView>> survey(List<String> appliances, boolean storage) {
+        return survey(appliances, storage, Optional.empty());
+    }
+
+    /** @param group the group for which each appliance is to report its findings */
+    CompletionStage<List<Views.SurveyView>> survey(
+            List<String> appliances, boolean storage, Optional<GroupDefinition> group) {
         List<CompletableFuture<Optional<Views.SurveyView>>> all = appliances.stream()
                 .map(appliance -> {
                     CompletableFuture<Views.SurveyView> reply = new CompletableFuture<>();
-                    part.registry().tell(new Groups.Survey(appliance, storage, reply));
+                    part.registry().tell(new Groups.Survey(appliance, storage, group, reply));
                     return reply.orTimeout(LOOK.toMillis(), TimeUnit.MILLISECONDS)
                             .thenApply(Optional::of)
                             .exceptionally(silent -> Optional.empty());
@@ -247,36 +256,28 @@ public final class AgentOperations implements Operations {
     @Override
     public CompletionStage<Answer> changeMembers(
             Requests.MembersChange change, Operator by, Consumer<Progress> progress) {
-        return membership.change(change, by, progress);
+        return change.rebuilds()
+                ? new MemberRebuild(part, this).rebuild(change, by)
+                : membership.change(change, by, progress);
     }
 
     @Override
     public CompletionStage<Answer> createShares(Requests.NewShares asked, Operator by) {
-        Requests.NewShare first = asked.shares().get(0);
-        String done = asked.shares().size() == 1
-                ? first.protocol() + " share " + first.name() + " is served"
-                : asked.shares().size() + " more shares are served";
-        UnaryOperator<GroupDefinition> change = d -> DefinitionRules.withShares(d, asked.shares());
-        Supplier<CompletionStage<Answer>> create = () -> change(asked.group(), change, done, by);
-        // Where no change is possible, the group member refuses with its own reason codes.
-        return isChangeable(asked.group())
-                .thenCompose(changeable ->
-                        changeable ? ifPossible(asked.group(), change, now -> create.get()) : create.get());
+        return shares.create(asked, by);
     }
 
-    private CompletionStage<Boolean> isChangeable(String group) {
-        return names().thenCompose(known -> known.contains(group)
-                ? snapshot(group).thenApply(s -> notNow(group, s).isEmpty())
-                : CompletableFuture.completedFuture(false));
+    CompletionStage<Answer> ifKnown(String group, Function<GroupViews.Known, CompletionStage<Answer>> next) {
+        return names().thenCompose(names -> {
+            CompletionStage<Answer> unknown = CompletableFuture.completedFuture(unknown(group, names));
+            return names.contains(group)
+                    ? snapshot(group).thenCompose(s -> s.state().definition().isPresent() ? next.apply(s) : unknown)
+                    : unknown;
+        });
     }
 
     @Override
     public CompletionStage<Answer> changeShare(Requests.ShareChange change, Operator by) {
-        return change(
-                change.group(),
-                d -> DefinitionRules.withChanged(d, change),
-                change.protocol() + " share " + change.name() + " is changed",
-                by);
+        return shares.change(change, by);
     }
 
     @Override
@@ -416,28 +417,43 @@ public final class AgentOperations implements Operations {
     public CompletionStage<Answer> check(String group) {
         return discovery.beside(
                 group,
-                wish(group, false, new Wish.Check(), AgentOperations::unseen).thenCompose(prerequisites::addTo));
+                wish(group, false, new Wish.Check(), AgentOperations::unseen).thenCompose(health::withFindings));
     }
 
     @Override
     public CompletionStage<Answer> plan(String group, boolean undo) {
-        return discovery.beside(group, wish(group, false, new Wish.ShowPlan(undo), AgentOperations::unseen));
+        return discovery.beside(
+                group,
+                wish(group, false, new Wish.ShowPlan(undo), AgentOperations::unseen)
+                        .thenCompose(plan -> undo && plan.exit() == ExitCode.DONE
+                                ? health.undoObstacles(group).thenApply(plan::besides)
+                                : CompletableFuture.completedFuture(plan)));
     }
 
     @Override
     public CompletionStage<Answer> failover(Requests.Failover failover, Operator by, Consumer<Progress> progress) {
         return discovery.beside(
-                failover.group(), wish(failover.group(), false, new Wish.Failover(failover, by), progress));
+                failover.group(),
+                wish(failover.group(), false, new Wish.Failover(failover, by), progress)
+                        .thenCompose(answer -> health.withOffline(failover.group(), answer)));
     }
 
     @Override
     public CompletionStage<Answer> undo(Requests.Undo undo, Operator by, Consumer<Progress> progress) {
-        return wish(undo.group(), false, new Wish.Undo(undo, by), progress);
+        return wish(undo.group(), false, new Wish.Undo(undo, by), progress)
+                .thenCompose(answer -> undo.dryRun() && answer.exit() == ExitCode.DONE
+                        ? health.undoObstacles(undo.group())
+                                .thenApply(found -> UndoRules.refusing(found, Optional.empty(), true)
+                                                .isEmpty()
+                                        ? answer.besides(found)
+                                        : Answer.refused("The undo would fail. No changes were made.", found))
+                        : CompletableFuture.completedFuture(answer));
     }
 
     @Override
-    public CompletionStage<Answer> resume(String group, Operator by, Consumer<Progress> progress) {
-        return wish(group, false, new Wish.Resume(by), progress);
+    public CompletionStage<Answer> resume(String group, List<String> skip, Operator by, Consumer<Progress> progress) {
+        return wish(group, false, new Wish.Resume(by, skip), progress)
+                .thenCompose(answer -> health.withOffline(group, answer));
     }
 
     @Override
@@ -570,6 +586,39 @@ public final class AgentOperations implements Operations {
                 reply -> new Backups.Show(appliance, sequence, reply),
                 LOOK,
                 inventory -> Answer.done("config backup " + sequence + " of " + appliance, inventory));
+    }
+
+    @Override
+    public CompletionStage<Answer> exportBackup(String appliance, OptionalLong sequence) {
+        return this.<String>backups(
+                reply -> new Backups.Export(appliance, sequence, reply), LOOK, text -> Answer.done("", text));
+    }
+
+    @Override
+    public CompletionStage<Answer> readBackup(String text, boolean trustSigner) {
+
+        return this.<Inventory>backups(
+                reply -> new Backups.Read(text, trustSigner, reply), LOOK, inventory -> Answer.done("", inventory));
+    }
+
+    @Override
+    public CompletionStage<Answer> rollBack(GroupDefinition backup, Operator by) {
+        return shares.validated(
+                        backup.name(),
+                        d -> RestoreRules.rolledBack(d, backup),
+                        false,
+                        "The shares, targets and services of group " + backup.name() + " are restored",
+                        by)
+                .thenCompose(answer -> health.withOffline(backup.name(), answer));
+    }
+
+    @Override
+    public CompletionStage<Answer> recoverGroup(
+            GroupDefinition backup, boolean dryRun, Operator by, Consumer<Progress> progress) {
+        return new GroupRecovery(agent, part, this)
+                .recover(backup, dryRun, by, progress)
+                .thenCompose(answer ->
+                        dryRun ? CompletableFuture.completedFuture(answer) : health.withOffline(backup.name(), answer));
     }
 
     @Override

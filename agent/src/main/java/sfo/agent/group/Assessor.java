@@ -25,9 +25,11 @@ import sfo.agent.rules.DossierRules;
 import sfo.agent.rules.DossierRules.Heard;
 import sfo.agent.rules.DossierRules.Probe;
 import sfo.agent.rules.FenceRules;
+import sfo.agent.rules.HostRules;
 import sfo.agent.rules.Prerequisites;
 import sfo.agent.rules.ReadinessRules;
 import sfo.agent.rules.Sign;
+import sfo.agent.rules.SkipRules;
 import sfo.agent.rules.member.Act;
 import sfo.agent.rules.member.Assessment;
 import sfo.agent.rules.member.MemberRules;
@@ -83,7 +85,7 @@ final class Assessor {
                 : CompletableFuture.completedFuture(Optional.empty());
         CompletionStage<Void> asked = ask.prove() ? questionsAreOut() : CompletableFuture.completedFuture(null);
         CompletionStage<List<String>> lacking =
-                asked.thenCompose(now -> around.runner().blocking(() -> lacks(known)));
+                asked.thenCompose(now -> around.runner().blocking(() -> lacks(served(ask, known))));
         CompletionStage<Optional<Reason>> fence = fence(ask, lastSign);
         return around.backups()
                 .newestGood(ask.from(), known.name())
@@ -228,8 +230,9 @@ final class Assessor {
         List<NicView> nics = around.host().nics(Call.within(LOOK));
         List<String> devices = nics.stream().map(NicView::device).toList();
         List<Reason> taken = new ArrayList<>(ReadinessRules.addressesTaken(group, nics));
+        taken.addAll(HostRules.nics(group, around.self(), nics));
         around.host()
-                .taken(group, Call.within(LOOK))
+                .taken(served(ask, group), Call.within(LOOK))
                 .forEach(it -> taken.add(ReadinessRules.taken(it.what(), it.mend())));
         for (Volume volume : group.volumes()) {
             taken.addAll(around.host().mirror().findings(group.name(), volume, Call.within(LOOK)));
@@ -253,6 +256,12 @@ final class Assessor {
         Map<String, String> why = new HashMap<>();
         found.forEach((volume, it) -> it.unguarded().ifPresent(reason -> why.put(volume, reason)));
         return why;
+    }
+
+    private static GroupDefinition served(Act.Assess ask, GroupDefinition group) {
+        return ask.what() instanceof Wish.Failover f
+                ? SkipRules.without(group, f.request().skip())
+                : group;
     }
 
     /** What this host lacks, each once. */

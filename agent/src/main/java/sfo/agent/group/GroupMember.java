@@ -276,7 +276,9 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
                 List.copyOf(memory.beats().keySet()),
                 memory.broken(),
                 shown.flatMap(sagas::last),
-                MemberRules.waitsFor(me, state, memory, System.nanoTime()));
+                MemberRules.waitsFor(me, state, memory, System.nanoTime()),
+                memory.beats().values().stream()
+                        .collect(Collectors.toMap(GroupMessage.Beat::from, GroupMessage.Beat::mirrors)));
     }
 
     private Standing standing(GroupState state) {

@@ -34,6 +34,8 @@ import sfo.protocol.control.Views.StorageView;
 import sfo.protocol.control.Views.SurveyView;
 import sfo.protocol.events.RegistryEvent;
 import sfo.protocol.model.Feature;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.MirrorMessage;
@@ -65,10 +67,12 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     public record Names(Consumer<List<String>> reply) {}
 
     /** Asks a peer, or this appliance itself, what it offers. A peer may never answer. */
-    public record Survey(String appliance, boolean storage, CompletableFuture<SurveyView> reply) {}
+    public record Survey(
+            String appliance, boolean storage, Optional<GroupDefinition> group, CompletableFuture<SurveyView> reply) {}
 
     /** Asks a peer for the backing of a replica; the answer is why it refuses, or empty. A peer may never answer. */
-    record AskReplica(String appliance, String group, Volume volume, CompletableFuture<Optional<String>> reply) {}
+    record AskReplica(
+            String appliance, Volume volume, MirrorMessage request, CompletableFuture<Optional<String>> reply) {}
 
     /** Asks a peer for checksums of its side of a mirror. A peer may never answer. */
     record AskSums(String appliance, MirrorMessage.AskSums question, CompletableFuture<List<Long>> reply) {}
@@ -160,6 +164,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                                 .none()
                                 .thenRun(s -> surveyed(
                                         m.storage(),
+                                        m.group(),
                                         survey -> around.peers()
                                                 .tell(
                                                         m.from(),
@@ -241,11 +246,12 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     private Effect<RegistryEvent, Known> survey(Known known, Survey c) {
         return Effect().none().thenRun(s -> {
             if (c.appliance().equals(around.self())) {
-                surveyed(c.storage(), survey -> c.reply().complete(survey));
+                surveyed(c.storage(), c.group(), survey -> c.reply().complete(survey));
             } else {
                 String id = UUID.randomUUID().toString();
                 surveys.put(id, c.reply());
-                around.peers().tell(c.appliance(), new SurveyMessage.AskSurvey(around.self(), id, c.storage()));
+                around.peers()
+                        .tell(c.appliance(), new SurveyMessage.AskSurvey(around.self(), id, c.storage(), c.group()));
             }
         });
     }
@@ -260,8 +266,9 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     }
 
     private void askReplica(AskReplica c) {
-        replicas.put(c.appliance() + " " + c.group() + " " + c.volume().name(), c.reply());
-        around.peers().tell(c.appliance(), new MirrorMessage.CreateReplica(around.self(), c.group(), c.volume()));
+        replicas.put(
+                c.appliance() + " " + c.request().group() + " " + c.volume().name(), c.reply());
+        around.peers().tell(c.appliance(), c.request());
     }
 
     private void replicaCreated(MirrorMessage.ReplicaCreated m) {
@@ -297,7 +304,14 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     }
 
     /** @param withStorage whether to look at what its disks have, too */
-    private void surveyed(boolean withStorage, Consumer<SurveyView> then) {
+    private void surveyed(boolean withStorage, Optional<GroupDefinition> group, Consumer<SurveyView> then) {
+        CompletionStage<List<Reason>> findings = group.map(asked -> new HostFindings(around)
+                        .of(
+                                asked,
+                                Optional.ofNullable(holdings.get(asked.name()))
+                                        .flatMap(Holding::definition)
+                                        .isPresent()))
+                .orElseGet(() -> CompletableFuture.completedFuture(List.of()));
         CompletionStage<List<StorageView>> storage = around.runner()
                 .blocking(() -> around.host().storage(kind -> withStorage, Call.within(Discovery.LIMIT)));
         around.runner()
@@ -312,6 +326,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                         List.of(),
                         Feature.supported()))
                 .thenCombine(storage, SurveyView::with)
+                .thenCombine(findings, SurveyView::withFindings)
                 .whenComplete((survey, error) -> {
                     if (error == null) {
                         then.accept(survey);

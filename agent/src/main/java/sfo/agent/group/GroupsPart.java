@@ -48,7 +48,7 @@ public final class GroupsPart implements Part {
     /** Without an actor system nobody is told: the next one looks at what it serves as it starts. */
     private void serverEnded(String group) {
         ActorRef<Object> registry = groups;
-        if (registry != null) {
+        if (registry != null && claims.containsKey(group)) {
             registry.tell(new Groups.ToMember(group, new GroupMember.In(new Input.ServerEnded())));
         }
     }

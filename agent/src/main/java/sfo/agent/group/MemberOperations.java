@@ -44,7 +44,12 @@ final class MemberOperations {
                     .thenCompose(surveys -> {
                         List<String> flaws = DefinitionRules.flawsOfMembers(before, after, surveys);
                         return flaws.isEmpty()
-                                ? carriedOut(s, after, c, by, progress)
+                                ? volumes.replicas.ifUsable(
+                                        after.name(),
+                                        c.in().stream().toList(),
+                                        after.volumes(),
+                                        c.wipe(),
+                                        () -> carriedOut(s, after, c, by, progress))
                                 : CompletableFuture.completedFuture(
                                         Answer.refused("nothing was changed: " + String.join("; ", flaws), List.of()));
                     });
@@ -61,7 +66,8 @@ final class MemberOperations {
         if (!moving.isEmpty()) {
             news.accept(new Progress("change", "replicas", "backing on " + c.in().orElseThrow(), "running", 0, ""));
         }
-        return volumes.replicas(after.name(), c.in().stream().toList(), moving)
+        return volumes.replicas
+                .create(after.name(), c.in().stream().toList(), moving)
                 .thenCompose(made -> volumes.mirrored(after.name(), mirrored, false))
                 .thenCompose(ended -> operations.wish(
                         after.name(),

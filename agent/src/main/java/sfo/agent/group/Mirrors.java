@@ -366,7 +366,9 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
                 return "";
             });
         } else if (message instanceof MirrorMessage.CreateReplica m) {
-            createReplica(m);
+            provision(m, m.volume());
+        } else if (message instanceof MirrorMessage.PrepareReplica m) {
+            provision(m, m.volume());
         } else if (message instanceof MirrorMessage.AskSums m) {
             sums(m);
         } else if (message instanceof MirrorMessage.DestroyReplica m && (standing == null || !standing.holds())) {
@@ -524,11 +526,11 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
                                         e == null ? Optional.empty() : Optional.of(message(e)))));
     }
 
-    private void createReplica(MirrorMessage.CreateReplica m) {
+    private void provision(MirrorMessage m, Volume volume) {
         getContext()
                 .pipeToSelf(
                         around.runner().blocking(() -> {
-                            mirror().create(m.group(), m.volume(), call());
+                            Replicas.carryOut(mirror(), m);
                             return "";
                         }),
                         (nothing, e) -> {
@@ -538,9 +540,9 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
                                             new MirrorMessage.ReplicaCreated(
                                                     around.self(),
                                                     m.group(),
-                                                    m.volume().name(),
+                                                    volume.name(),
                                                     e == null ? Optional.empty() : Optional.of(message(e))));
-                            return new Done("create", m.group(), m.volume().name(), e == null ? "" : message(e));
+                            return new Done("create", m.group(), volume.name(), e == null ? "" : message(e));
                         });
     }
 

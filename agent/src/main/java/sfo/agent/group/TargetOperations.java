@@ -61,6 +61,15 @@ final class TargetOperations {
     }
 
     CompletionStage<Answer> change(Requests.TargetChange c, Operator by) {
+        if (c.added().isEmpty() && c.chap().flatMap(chap -> chap).isEmpty()) {
+            // No file is needed, so this works while the group is not served.
+            return operations.change(
+                    c.group(),
+                    d -> TargetRules.with(
+                            d, TargetRules.need(d, c.name()), TargetRules.changed(d, c, TargetOperations::serial)),
+                    "target " + c.name() + " is changed",
+                    by);
+        }
         return served(
                 c.group(),
                 d -> new Wanted(

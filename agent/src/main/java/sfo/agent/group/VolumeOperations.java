@@ -4,14 +4,19 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import sfo.agent.boot.AgentContext;
 import sfo.agent.rules.DefinitionRules;
 import sfo.agent.rules.GroupViews;
+import sfo.agent.rules.ReplicaRules;
+import sfo.agent.rules.UndoRules;
+import sfo.agent.rules.member.MemberRules;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.Host;
@@ -22,6 +27,8 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Reason;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.MirrorMessage;
 import sfo.protocol.plan.Facts;
@@ -30,24 +37,33 @@ import sfo.protocol.plan.Resource.PrimaryVolume;
 /** {@code sfo cdp}: volumes that come, go, and are mirrored again. */
 final class VolumeOperations {
     private static final Duration LIMIT = Duration.ofSeconds(60);
-    private static final Duration PEER = Duration.ofSeconds(10);
+    private static final Duration POLL = Duration.ofMillis(200);
 
     private final AgentContext agent;
     private final GroupsPart part;
     private final AgentOperations operations;
+    final Replicas replicas;
+
+    /** Groups in which volumes are being created. The clean-up after one failure must not remove another command's volume. */
+    private final Set<String> creating = ConcurrentHashMap.newKeySet();
 
     VolumeOperations(AgentContext agent, GroupsPart part, AgentOperations operations) {
         this.agent = agent;
         this.part = part;
         this.operations = operations;
+        this.replicas = new Replicas(part, operations);
     }
 
     CompletionStage<Answer> create(Requests.NewVolumes n, Operator by, Consumer<Progress> progress) {
-        return operations
-                .snapshots()
+        if (!creating.add(n.group())) {
+            return CompletableFuture.completedFuture(MemberRules.busy(n.group(), "cdp create"));
+        }
+        return CompletableFuture.completedFuture(operations)
+                .thenCompose(AgentOperations::snapshots)
                 .thenCompose(known -> operations
                         .snapshot(n.group())
-                        .thenCompose(s -> create(n, s, Discovery.definitions(known, each -> true), by, progress)));
+                        .thenCompose(s -> create(n, s, Discovery.definitions(known, each -> true), by, progress)))
+                .whenComplete((answer, error) -> creating.remove(n.group()));
     }
 
     /** Backing on every member first, then the file systems, then they are mounted and served like the rest: all or none. */
@@ -71,14 +87,35 @@ final class VolumeOperations {
         return operations.prerequisites.guard(
                 group,
                 DefinitionRules.withVolumes(group, volumes, n.pattern()),
-                () -> provision(n, s, volumes, by, progress));
+                () -> replicas.ifUsable(
+                        group.name(),
+                        group.members(),
+                        volumes,
+                        n.wipe(),
+                        () -> provision(n, s, volumes, by, progress)
+                                .thenCompose(answer -> concluded(group, volumes, answer))));
+    }
+
+    /** Warns about volumes that are lossy by design, or cleans up after a failure. */
+    private CompletionStage<Answer> concluded(GroupDefinition group, List<Volume> volumes, Answer answer) {
+        if (answer.exit() == ExitCode.DONE || answer.exit() == ExitCode.NEEDS_ATTENTION) {
+            return CompletableFuture.completedFuture(answer.besides(volumes.stream()
+                    .flatMap(volume -> ReplicaRules.inherentLoss(group.name(), volume).stream())
+                    .toList()));
+        }
+        return replicas.discard(group.name(), group.members(), volumes)
+                .thenApply(left -> left.isEmpty()
+                        ? answer
+                        : Answer.of(
+                                answer.exit(),
+                                answer.text() + "; an empty backing may be left on " + String.join("; ", left)));
     }
 
     private CompletionStage<Answer> provision(
             Requests.NewVolumes n, GroupViews.Known s, List<Volume> volumes, Operator by, Consumer<Progress> progress) {
         GroupDefinition group = s.state().definition().orElseThrow();
         progress.accept(new Progress("create", "replicas", "backing on every member", "running", 0, ""));
-        return replicas(
+        return replicas.create(
                         group.name(),
                         group.members().stream()
                                 .filter(m -> !m.equals(operations.self()))
@@ -109,22 +146,6 @@ final class VolumeOperations {
                 .map(pattern -> "what " + pattern + " matches later is named by sfo check; ")
                 .orElse("");
         return mounted + remembered + "see: sfo cdp show " + n.group();
-    }
-
-    /** Backing for a replica of each on each of those; fails with the reason of whoever refuses. */
-    CompletionStage<Void> replicas(String group, List<String> members, List<Volume> those) {
-        List<CompletableFuture<?>> all = new ArrayList<>();
-        for (String member : members) {
-            for (Volume volume : those) {
-                CompletableFuture<Optional<String>> reply = new CompletableFuture<>();
-                part.registry().tell(new Groups.AskReplica(member, group, volume, reply));
-                all.add(reply.orTimeout(PEER.toMillis(), TimeUnit.MILLISECONDS)
-                        .thenAccept(refused -> refused.ifPresent(why -> {
-                            throw new IllegalStateException(member + ": " + why);
-                        })));
-            }
-        }
-        return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new));
     }
 
     /** Makes it primary only for as long as the file system is made. */
@@ -172,6 +193,11 @@ final class VolumeOperations {
                                 + " nothing to compare. To look for damage on its disks: "
                                 + scrub(volume.get())));
             }
+            List<Reason> unusable = ReplicaRules.unusable(List.of(volume.get()), s.replicas());
+            if (verb == Requests.VolumeVerb.RESYNC && !unusable.isEmpty()) {
+                return CompletableFuture.completedFuture(
+                        Answer.refused("Volume " + name + " cannot be mirrored. No changes were made.", unusable));
+            }
             return switch (verb) {
                 case DESTROY -> destroy(definition, volume.get(), by);
                 case DISABLE -> mirrored(group, volume.get(), false);
@@ -202,11 +228,44 @@ final class VolumeOperations {
     }
 
     private CompletionStage<Answer> mirrored(String group, Volume volume, boolean wanted) {
-        return wants(group, volume, wanted)
-                .thenApply(error -> error.isEmpty()
-                        ? Answer.done("volume " + volume.name() + (wanted ? " is mirrored" : " is no longer mirrored")
-                                + "; see: sfo cdp show " + group)
-                        : Answer.of(ExitCode.ROLLED_BACK, error));
+        return wants(group, volume, wanted).thenCompose(error -> {
+            if (!error.isEmpty()) {
+                return CompletableFuture.completedFuture(Answer.of(ExitCode.ROLLED_BACK, error));
+            }
+            return wanted
+                    ? awaitStart(group, volume, Call.within(UndoRules.MIRROR_BEGINS))
+                    : CompletableFuture.completedFuture(Answer.done(
+                            "volume " + volume.name() + " is no longer mirrored; see: sfo cdp show " + group));
+        });
+    }
+
+    /** Reports success only once data flows to the replica. */
+    private CompletionStage<Answer> awaitStart(String group, Volume volume, Call patience) {
+        return operations
+                .snapshot(group)
+                .thenCompose(known -> part.runner()
+                        .blocking(() -> host().mirror().state(group, volume, Call.within(LIMIT)))
+                        .thenCompose(state -> {
+                            if (state.sync() == Sync.REPLICATING || state.sync() == Sync.SYNCING) {
+                                return CompletableFuture.completedFuture(Answer.done("volume " + volume.name()
+                                        + (state.sync() == Sync.SYNCING ? " is being resynchronized" : " is mirrored")
+                                        + "; see: sfo cdp show " + group));
+                            }
+                            List<Reason> reasons =
+                                    new ArrayList<>(ReplicaRules.unusable(List.of(volume), known.replicas()));
+                            if (reasons.isEmpty() && !patience.left().isZero()) {
+                                return CompletableFuture.runAsync(
+                                                () -> {},
+                                                CompletableFuture.delayedExecutor(
+                                                        POLL.toMillis(), TimeUnit.MILLISECONDS))
+                                        .thenCompose(later -> awaitStart(group, volume, patience));
+                            }
+                            reasons.addAll(UndoRules.idleMirrors(known.mirrors(), List.of(), Set.of()));
+                            return CompletableFuture.completedFuture(Answer.of(
+                                            ExitCode.NEEDS_ATTENTION,
+                                            "Mirroring of volume " + volume.name() + " is enabled but has not started.")
+                                    .besides(reasons));
+                        }));
     }
 
     /** Whether those are to be mirrored; fails with the reason of one for which that can't be. */

@@ -3,6 +3,8 @@ package sfo.agent.rules;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
+import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Resource.MirroredVolume;
@@ -37,7 +39,17 @@ public record Adjustment(List<Step> apply, List<Step> revert) {
     /** Those who are connected now were not when it opened, and stay connected. */
     private static boolean isSame(Resource old, Resource now) {
         if (old instanceof OpenInterface was && now instanceof OpenInterface is) {
-            return was.definition().equals(is.definition()) && was.appliance().equals(is.appliance());
+            return isSameOn(is.appliance(), was.definition(), is.definition())
+                    && was.appliance().equals(is.appliance());
+        }
+        if (old instanceof Resource.ClosedInterface was && now instanceof Resource.ClosedInterface is) {
+            return isSameOn(is.appliance(), was.definition(), is.definition());
+        }
+        if (old instanceof Resource.FreeAddress was && now instanceof Resource.FreeAddress is) {
+            return isSameOn(is.appliance(), was.definition(), is.definition());
+        }
+        if (old instanceof Resource.RaisedInterface was && now instanceof Resource.RaisedInterface is) {
+            return isSameOn(is.appliance(), was.definition(), is.definition());
         }
         if (old instanceof PrimaryVolume was && now instanceof PrimaryVolume is) {
             return was.equals(is.withGuard(was.guarded())); // that mattered when it was taken
@@ -53,5 +65,11 @@ public record Adjustment(List<Step> apply, List<Step> revert) {
                                 && primary.volume()
                                         .name()
                                         .equals(mirror.volume().name()));
+    }
+
+    /** A change of another member's NIC must not interrupt clients. */
+    private static boolean isSameOn(String appliance, FailoverInterface was, FailoverInterface is) {
+        return was.on(is.nics()).equals(is)
+                && Objects.equals(was.nics().get(appliance), is.nics().get(appliance));
     }
 }

@@ -75,7 +75,8 @@ public final class DefinitionRules {
         }
     }
 
-    private static List<String> flaws(GroupDefinition group, Views.SurveyView survey) {
+    /** What keeps one appliance from being a member. */
+    public static List<String> flaws(GroupDefinition group, Views.SurveyView survey) {
         List<String> flaws = new ArrayList<>();
         if (survey.witness()) {
             flaws.add(survey.appliance() + " only votes: name it with --witness instead of --member");
@@ -92,7 +93,11 @@ public final class DefinitionRules {
                     .findFirst()
                     .ifPresentOrElse(
                             n -> {
-                                if (nic.use() == Nic.Use.SPARE && !n.use().equals("free")) {
+                                if (!n.portOf().isEmpty()) {
+                                    flaws.add("NIC " + nic.device() + " of " + survey.appliance() + " is a port of "
+                                            + n.portOf() + ": use " + n.portOf() + " instead");
+                                } else if (nic.use() == Nic.Use.SPARE
+                                        && !n.use().equals("free")) {
                                     flaws.add("NIC " + nic.device() + " of " + survey.appliance()
                                             + " can't be a spare one: " + n.use());
                                 }
@@ -250,6 +255,16 @@ public final class DefinitionRules {
         return c.in().map(in -> joined(d, c, in)).orElse(d).towards(d.terms().of(home, List.copyOf(members)));
     }
 
+    /** The same members. The one that is rebuilt keeps its NICs and backings unless others are given. */
+    public static GroupDefinition withRebuilt(GroupDefinition d, Requests.MembersChange c) {
+        String member = c.in().orElseThrow();
+        if (!d.members().contains(member)) {
+            throw new Invalid("member", member, "one of " + String.join(", ", d.members()));
+        }
+        needKnownParts(d, c);
+        return joined(d, c, member);
+    }
+
     private static void mayJoin(GroupDefinition d, Requests.MembersChange c, String in) {
         if (d.members().contains(in)) {
             throw new Invalid("member", in, "an appliance that is none of " + String.join(", ", d.members()) + " yet");
@@ -269,6 +284,10 @@ public final class DefinitionRules {
                     "none more where volumes are mirrored: a mirror has two sides, and " + d.name() + " has "
                             + mirrored);
         }
+        needKnownParts(d, c);
+    }
+
+    private static void needKnownParts(GroupDefinition d, Requests.MembersChange c) {
         c.nics().keySet().stream()
                 .filter(slot -> d.interfaces().stream().noneMatch(i -> i.slot().equals(slot)))
                 .findFirst()
@@ -314,7 +333,11 @@ public final class DefinitionRules {
         List<Volume> volumes = d.volumes().stream()
                 .map(v -> {
                     Map<String, String> backing = new HashMap<>(v.backing());
-                    backing.put(in, v.common().orElse(c.backing().getOrDefault(v.name(), "")));
+                    backing.put(
+                            in,
+                            v.common()
+                                    .orElse(c.backing()
+                                            .getOrDefault(v.name(), c.rebuilds() ? backing.getOrDefault(in, "") : "")));
                     return v.on(backing);
                 })
                 .toList();

@@ -113,7 +113,8 @@ public final class DiscoveryRules {
     private static String take(GroupDefinition group, String name, String found) {
         String kind = kind(found);
         String what = found.substring(kind.length());
-        return "sfo cdp create " + group.name() + "/" + name + " --" + kind.replace(":", " ")
+        String option = " --" + kind.replace(":", " ");
+        return "sfo cdp create " + group.name() + "/" + name + option
                 + (what.matches("[\\w@%+=:,./-]+") ? what : quoted(what));
     }
 

@@ -27,6 +27,7 @@ import sfo.protocol.model.GroupDefinition;
  * @param leased the last claim whose holder is known to pass frames only while it is confirmed
  * @param overridden why an operator had it claimed or changed by an override, until that is acknowledged
  * @param unmirrored volumes that an operator wants no mirror of while this appliance serves them
+ * @param skipped resources that an operator wants left offline until the group moves
  * @param returnsTo whom the claim is given back to if the open operation comes to nothing
  * @param operations ids of all sagas, oldest first
  */
@@ -47,6 +48,7 @@ public record GroupState(
         Claim leased,
         Optional<String> overridden,
         Set<String> unmirrored,
+        List<String> skipped,
         boolean destroyed) {
     public static final GroupState EMPTY = new GroupState(
             0,
@@ -65,6 +67,7 @@ public record GroupState(
             Claim.NONE,
             Optional.empty(),
             Set.of(),
+            List.of(),
             false);
 
     /** Where events are missing before this one, a claim that was acknowledged may be among them. */
@@ -78,8 +81,10 @@ public record GroupState(
         if (event instanceof GroupEvent.Defined e) {
             next.definition = Optional.of(e.definition());
             next.destroyed = false;
+            next.skipped = SkipRules.remaining(e.definition(), skipped);
         } else if (event instanceof GroupEvent.ClaimKnown e) {
             next.claim = e.claim();
+            next.skipped = e.claim().appliance().equals(claim.appliance()) ? skipped : List.of();
             next.conflict = Optional.empty();
         } else if (event instanceof GroupEvent.ConflictFound e) {
             next.conflict = Optional.of(e.other());
@@ -120,6 +125,8 @@ public record GroupState(
             Set<String> unwanted = new TreeSet<>(unmirrored);
             boolean unused = e.wanted() ? unwanted.remove(e.volume()) : unwanted.add(e.volume());
             next.unmirrored = Set.copyOf(unwanted);
+        } else if (event instanceof GroupEvent.Skipped e) {
+            next.skipped = e.resources();
         } else if (event instanceof GroupEvent.Destroyed) {
             next.serveNothing();
             next.destroyed = true;
@@ -159,6 +166,7 @@ public record GroupState(
         private Claim leased;
         private Optional<String> overridden;
         private Set<String> unmirrored;
+        private List<String> skipped;
         private boolean destroyed;
 
         Draft(GroupState from) {
@@ -178,6 +186,7 @@ public record GroupState(
             leased = from.leased;
             overridden = from.overridden;
             unmirrored = from.unmirrored;
+            skipped = from.skipped;
             destroyed = from.destroyed;
         }
 
@@ -204,6 +213,7 @@ public record GroupState(
                     leased,
                     overridden,
                     unmirrored,
+                    skipped,
                     destroyed);
         }
     }

@@ -2,6 +2,7 @@ package sfo.agent.rules;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import sfo.protocol.control.Views;
@@ -13,6 +14,9 @@ import sfo.protocol.model.Reason;
 
 /** How a group is shown. */
 public final class GroupViews {
+    /** The code of a share, LUN or service that is not served while the rest of its group is. */
+    public static final String OFFLINE = "RESOURCE-OFFLINE";
+
     private GroupViews() {}
 
     /**
@@ -21,6 +25,7 @@ public final class GroupViews {
      * @param heard members that are heard
      * @param broken what is wrong with what is served
      * @param waiting what it waits for; empty if nothing
+     * @param replicas the mirror states in the last heartbeat of each member that is heard
      */
     public record Known(
             sfo.agent.rules.GroupState state,
@@ -29,7 +34,19 @@ public final class GroupViews {
             List<String> heard,
             List<String> broken,
             Optional<SagaState> saga,
-            String waiting) {}
+            String waiting,
+            Map<String, List<MirrorState>> replicas) {
+        public Known(
+                sfo.agent.rules.GroupState state,
+                GroupRules.Standing standing,
+                List<MirrorState> mirrors,
+                List<String> heard,
+                List<String> broken,
+                Optional<SagaState> saga,
+                String waiting) {
+            this(state, standing, mirrors, heard, broken, saga, waiting, Map.of());
+        }
+    }
 
     public static Views.GroupView view(Known k, String self) {
         return view(k, self, List.of(), List.of());
@@ -45,6 +62,9 @@ public final class GroupViews {
         List<Reason> reasons = new ArrayList<>(host);
         if (holds) {
             reasons.addAll(UndoRules.holderReadiness(definition, self, k.mirrors(), k.heard(), k.broken()));
+            reasons.addAll(ReplicaRules.unusable(definition.volumes(), k.replicas()));
+        } else {
+            reasons.addAll(ReplicaRules.unusable(definition.volumes(), Map.of(self, k.mirrors())));
         }
         k.state()
                 .overridden()
@@ -100,7 +120,8 @@ public final class GroupViews {
         if (k.standing() != GroupRules.Standing.HOLDS) {
             return GroupState.STANDING_BY;
         }
-        if (!k.state().claim().appliance().equals(definition.home())) {
+        if (!k.state().claim().appliance().equals(definition.home())
+                && reasons.stream().noneMatch(reason -> reason.code().equals(OFFLINE))) {
             return GroupState.FAILED_OVER;
         }
         return reasons.isEmpty() ? GroupState.NORMAL : GroupState.DEGRADED;

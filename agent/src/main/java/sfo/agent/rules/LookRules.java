@@ -1,13 +1,16 @@
 package sfo.agent.rules;
 
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 import sfo.protocol.plan.Phase;
+import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
 /**
  * What follows from a look at what a holder serves: a server that ended leaves its address answering for nothing (I6), so
- * it is started again; nothing else is touched without an operator.
+ * it is started again. An interface that was lost with its NIC is restored. Nothing else is touched without an operator.
  */
 public final class LookRules {
     private LookRules() {}
@@ -30,7 +33,46 @@ public final class LookRules {
      * @param before what did not hold at the look before
      */
     public static List<Step> toMend(List<Step> missing, List<Step> before) {
-        boolean serversAlone = missing.stream().allMatch(step -> step.phase() == Phase.SERVERS);
-        return serversAlone ? missing.stream().filter(before::contains).toList() : List.of();
+        boolean repairable = missing.stream()
+                .allMatch(step -> step.phase() == Phase.SERVERS || slot(step).isPresent());
+        boolean serversFirst =
+                missing.stream().anyMatch(step -> step.phase() == Phase.SERVERS && !before.contains(step));
+        return repairable
+                ? missing.stream()
+                        .filter(before::contains)
+                        .filter(step -> !serversFirst || step.phase() == Phase.SERVERS)
+                        .toList()
+                : List.of();
+    }
+
+    /**
+     * The servers among {@code broken}, then all steps of each broken interface. These begin with the duplicate-address
+     * check, because another appliance may have taken over while the interface was gone.
+     */
+    public static List<Step> inRepairOrder(List<Step> broken, Plan plan) {
+        List<String> slots =
+                broken.stream().flatMap(step -> slot(step).stream()).toList();
+        return Stream.concat(
+                        broken.stream().filter(step -> slot(step).isEmpty()),
+                        plan.steps().stream()
+                                .filter(step ->
+                                        slot(step).filter(slots::contains).isPresent()))
+                .toList();
+    }
+
+    private static Optional<String> slot(Step step) {
+        Resource resource = step.resource();
+        if (resource instanceof Resource.FreeAddress r) {
+            return Optional.of(r.definition().slot());
+        } else if (resource instanceof Resource.ClosedInterface r) {
+            return Optional.of(r.definition().slot());
+        } else if (resource instanceof Resource.IsolationLease r) {
+            return Optional.of(r.slot());
+        } else if (resource instanceof Resource.RaisedInterface r) {
+            return Optional.of(r.definition().slot());
+        }
+        return resource instanceof Resource.OpenInterface r
+                ? Optional.of(r.definition().slot())
+                : Optional.empty();
     }
 }

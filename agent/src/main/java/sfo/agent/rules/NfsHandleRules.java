@@ -30,7 +30,7 @@ public final class NfsHandleRules {
                                 "NFS-REMOUNT-NEEDED",
                                 Reason.Weight.WARNS,
                                 "Volume " + group.name() + "/" + volume.name()
-                                        + " is replicated by snapshots. Expect stale file handles on its NFS clients after a failover, move or undo.",
+                                        + " is replicated by snapshots. Expect stale file handles on its NFS clients after a failover or undo.",
                                 "remount the exports on each client afterwards, or put them on a mirrored, DRBD or shared-disk volume"));
             }
         }

@@ -1,5 +1,6 @@
 package sfo.agent.rules;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +15,7 @@ import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Mac;
 import sfo.protocol.model.MacChoice;
+import sfo.protocol.model.ResourceNames;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
@@ -48,11 +50,25 @@ public final class Planner {
             Optional<Mac> mac) {}
 
     public static Plan plan(Input in) {
+        return plan(in, List.of());
+    }
+
+    /** @param skipped the names of resources to leave out */
+    public static Plan plan(Input whole, List<String> skipped) {
+        Input in = new Input(
+                SkipRules.without(whole.group(), skipped),
+                whole.appliance(),
+                whole.from(),
+                whole.claim(),
+                whole.mountPoints(),
+                whole.targets(),
+                whole.connections(),
+                whole.mac());
         List<Step> steps = new ArrayList<>();
         String group = in.group().name();
         List<String> mounted = new ArrayList<>();
         for (Volume volume : in.group().volumes()) {
-            mounted.add(storage(in, volume, steps));
+            mounted.add(storage(in, volume, skipped, steps));
         }
         List<String> closed = new ArrayList<>();
         List<String> free = new ArrayList<>();
@@ -121,7 +137,7 @@ public final class Planner {
     }
 
     /** Adds a volume's steps; the id of the last. */
-    private static String storage(Input in, Volume volume, List<Step> steps) {
+    private static String storage(Input in, Volume volume, List<String> skipped, List<Step> steps) {
         String group = in.group().name();
         String last = add(
                 steps,
@@ -141,6 +157,19 @@ public final class Planner {
                         30_000);
             }
         }
+        boolean failover = !in.from().equals(in.appliance()) && in.targets().isEmpty();
+        if (failover
+                && volume.mirrorsAsynchronously()
+                && !volume.hasPool()
+                && !skipped.contains(ResourceNames.fileSystemCheck(volume))) {
+            last = add(
+                    steps,
+                    "storage.check." + volume.name(),
+                    Phase.STORAGE,
+                    new Resource.CheckedFileSystem(group, volume),
+                    List.of(last),
+                    Duration.ofHours(12).toMillis());
+        }
         return add(
                 steps,
                 "storage.mount." + volume.name(),
@@ -151,7 +180,8 @@ public final class Planner {
                 volume.hasPool() ? 180_000 : 60_000);
     }
 
-    private static Resource fileSystem(String group, Volume volume, String mountPoint, Claim claim) {
+    /** The mount, or the pool import, of a volume. */
+    public static Resource fileSystem(String group, Volume volume, String mountPoint, Claim claim) {
         return volume.hasPool()
                 ? new Resource.ImportedPool(group, volume, mountPoint, claim)
                 : new Resource.MountedVolume(group, volume, mountPoint, claim);

@@ -20,6 +20,7 @@ import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.Share;
+import sfo.protocol.model.ShareOptions;
 import sfo.protocol.model.Volume;
 
 /** Decides which plugins a group needs, and reports what is missing on an appliance with a single install command. */
@@ -49,6 +50,7 @@ public final class Prerequisites {
             case "IsolationLease" -> group.lease().isPresent();
             case "PrimaryVolume", "MirroredVolume" ->
                 hasVolume(group, v -> v.common().isEmpty());
+            case "CheckedFileSystem" -> hasVolume(group, v -> v.mirrorsAsynchronously() && !v.hasPool());
             case "MountedVolume" -> hasVolume(group, v -> !v.hasPool());
             case "ImportedPool" -> hasVolume(group, Volume::hasPool);
             case Volume.EXT4_PLUGIN -> hasVolume(group, v -> v.fileSystem() == Volume.FileSystem.EXT4);
@@ -102,7 +104,9 @@ public final class Prerequisites {
                 .withTargets(added(before.targets(), after.targets()))
                 .withServices(added(before.services(), after.services()));
         return surveys.stream()
-                .flatMap(survey -> missing(survey, p -> uses(added, p.name()), Weight.BLOCKS).stream())
+                .flatMap(survey -> Stream.concat(
+                        missing(survey, p -> uses(added, p.name()), Weight.BLOCKS).stream(),
+                        unknownOption(added, survey, Weight.BLOCKS).stream()))
                 .toList();
     }
 
@@ -124,7 +128,7 @@ public final class Prerequisites {
 
     private static Optional<Reason> upgradeNeeded(GroupDefinition group, SurveyView survey, Weight weight) {
         if (survey.supports(Feature.PER_RESOURCE_PREREQUISITES)) {
-            return Optional.empty();
+            return unknownOption(group, survey, weight);
         }
         return missing(survey, p -> firstReleaseRequires(group, p.name()) && !uses(group, p.name()), weight)
                 .map(unused -> new Reason(
@@ -132,7 +136,22 @@ public final class Prerequisites {
                         weight,
                         "the agent on " + survey.appliance()
                                 + " is an older release that requires tools this group does not use: " + unused.text(),
-                        "upgrade the agent on " + survey.appliance() + ", or " + unused.mend()));
+                        "upgrade the agent on " + survey.appliance() + ", or " + unused.mend()))
+                .or(() -> unknownOption(group, survey, weight));
+    }
+
+    private static Optional<Reason> unknownOption(GroupDefinition group, SurveyView survey, Weight weight) {
+        return group.shares().stream()
+                .flatMap(share -> share.options().keySet().stream())
+                .filter(ShareOptions.ADDED_AFTER_FIRST_RELEASE::contains)
+                .findFirst()
+                .filter(option -> !survey.supports(Feature.RESTRICTING_SHARE_OPTIONS))
+                .map(option -> new Reason(
+                        UPGRADE_NEEDED,
+                        weight,
+                        "the agent on " + survey.appliance() + " is an older release that rejects the share option \""
+                                + option + "\"",
+                        "upgrade the agent on " + survey.appliance()));
     }
 
     private static boolean firstReleaseRequires(GroupDefinition group, String plugin) {

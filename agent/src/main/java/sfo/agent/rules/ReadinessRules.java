@@ -76,20 +76,12 @@ public final class ReadinessRules {
                         "sfo backup verify; on " + in.from() + " (when it is back): sfo backup now")));
         for (Volume volume : in.group().volumes()) {
             reasons.addAll(mirror(in, volume));
-        }
-        apart(in, reasons).ifPresent(reasons::add);
-        for (FailoverInterface slot : in.group().interfaces()) {
-            Nic nic = slot.nics().get(in.self());
-            if (nic == null || !in.devices().contains(nic.device())) {
-                reasons.add(new Reason(
-                        "NIC-MISSING",
-                        Weight.BLOCKS,
-                        "interface " + slot.slot() + " goes on NIC " + (nic == null ? "(none named)" : nic.device())
-                                + " of " + in.self() + ", which is not there; there are "
-                                + String.join(", ", in.devices()),
-                        "sfo group show " + in.group().name()));
+            if (volume.mirrorsAsynchronously()) {
+                ReplicaRules.inherentLoss(in.group().name(), volume).ifPresent(reasons::add);
             }
         }
+        apart(in, reasons).ifPresent(reasons::add);
+        reasons.addAll(missingNics(in.group(), in.self(), in.devices()));
         Prerequisites.reason(in.self(), in.lacks(), Weight.BLOCKS).ifPresent(reasons::add);
         for (String line : in.startedAtBoot()) {
             reasons.add(new Reason(
@@ -97,6 +89,23 @@ public final class ReadinessRules {
                     Weight.BLOCKS,
                     "this host starts by itself what travels with the group: " + line,
                     "remove or disable that line"));
+        }
+        return reasons;
+    }
+
+    static List<Reason> missingNics(GroupDefinition group, String appliance, List<String> devices) {
+        List<Reason> reasons = new ArrayList<>();
+        for (FailoverInterface slot : group.interfaces()) {
+            Nic nic = slot.nics().get(appliance);
+            if (nic == null || !devices.contains(nic.device())) {
+                reasons.add(new Reason(
+                        "NIC-MISSING",
+                        Weight.BLOCKS,
+                        "interface " + slot.slot() + " goes on NIC " + (nic == null ? "(none named)" : nic.device())
+                                + " of " + appliance + ", which is not there; there are "
+                                + String.join(", ", devices),
+                        "sfo group show " + group.name()));
+            }
         }
         return reasons;
     }
@@ -125,12 +134,12 @@ public final class ReadinessRules {
 
     private static List<Reason> mirror(Input in, Volume volume) {
         MirrorState state = in.mirrors().get(volume.name());
-        String check = "sfo cdp show " + in.group().name() + " " + volume.name();
+        String check = "sfo cdp show " + in.group().name() + "/" + volume.name();
         if (state == null) {
             return List.of(new Reason(
                     "MIRROR-MISSING", Weight.BLOCKS, "nothing is known here of volume " + volume.name(), check));
         }
-        if (volume.shared().isPresent() && state.sync() != Sync.FAILED) {
+        if (volume.shared().isPresent() && state.sync() != Sync.FAILED && !ReplicaRules.isMissing(state)) {
             return List.of(); // one disk, which is never behind
         }
         boolean bySnapshots = volume.bySnapshots();
@@ -145,7 +154,9 @@ public final class ReadinessRules {
                         Weight.BLOCKS,
                         "the replica of volume " + volume.name() + " here is " + state.sync() + " since " + since(state)
                                 + (state.detail().isEmpty() ? "" : " (" + state.detail() + ")"),
-                        check));
+                        ReplicaRules.unusable(in.self(), state)
+                                .map(Reason::mend)
+                                .orElse(check)));
         };
     }
 

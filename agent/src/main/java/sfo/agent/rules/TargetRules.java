@@ -38,7 +38,7 @@ public final class TargetRules {
         return admitting(d, target);
     }
 
-    private static IscsiTarget admitting(GroupDefinition d, IscsiTarget target) {
+    static IscsiTarget admitting(GroupDefinition d, IscsiTarget target) {
         if (!target.clients().isEmpty() && d.byKernel().contains(KernelServer.ISCSI)) {
             throw new Invalid(
                     "clients of target " + target.name(),

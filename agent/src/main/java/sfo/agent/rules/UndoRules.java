@@ -5,6 +5,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import sfo.protocol.control.Views;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
@@ -49,15 +51,45 @@ public final class UndoRules {
                                 + state.since().map(Object::toString).orElse("an unknown time")
                                 + " that were never received here",
                         "to give them up (they are kept aside): sfo undo " + group + " --accept-loss"));
-            } else if (state.sync() == Sync.FAILED) {
-                reasons.add(new Reason(
-                        "MIRROR-FAILED",
-                        Weight.BLOCKS,
-                        "volume " + state.volume() + " on " + to + " has failed: " + state.detail(),
-                        "sfo cdp show " + group + " " + state.volume() + " on " + to));
             }
+            ReplicaRules.unusable(to, state).ifPresent(reasons::add);
         }
         return reasons;
+    }
+
+    /**
+     * The mirrors that are not running, and for which an undo might wait in vain.
+     *
+     * @param home the states on the appliance that is to take over; a diverged replica waits for the undo itself
+     */
+    public static List<Reason> idleMirrors(List<MirrorState> mine, List<MirrorState> home, Set<String> disabled) {
+        return mine.stream()
+                .filter(state -> state.sync() != Sync.REPLICATING && state.sync() != Sync.SYNCING)
+                .filter(state -> disabled.contains(state.volume())
+                        || home.stream()
+                                .noneMatch(other -> other.volume().equals(state.volume()) && other.sync() == Sync.SOLO))
+                .map(state -> new Reason(
+                        "MIRROR-IDLE",
+                        Weight.BLOCKS,
+                        "volume " + state.volume() + " is not being mirrored: " + state.detail(),
+                        "sfo cdp show " + state.group() + "/" + state.volume()))
+                .toList();
+    }
+
+    /**
+     * An agent that has not joined the cluster may restart its actors to do so, which would abort a hand-over. While a third
+     * member is unreachable nobody can finish joining, so that is not awaited.
+     */
+    public static Optional<Reason> stillJoining(String home, List<Views.MemberView> members) {
+        boolean settled = members.stream()
+                .anyMatch(member -> member.state().equals(member.appliance().equals(home) ? "up" : "unreachable"));
+        return settled
+                ? Optional.empty()
+                : Optional.of(new Reason(
+                        "HOME-BUSY",
+                        Weight.BLOCKS,
+                        home + " is still joining the cluster",
+                        "try again in a few seconds"));
     }
 
     /** What is still to be mirrored back, for people; empty if both sides have everything. */
@@ -132,7 +164,7 @@ public final class UndoRules {
                         Weight.LOSSY,
                         "volume " + state.volume() + " is " + state.sync() + " since "
                                 + state.since().map(Object::toString).orElse("an unknown time"),
-                        "sfo cdp show " + group.name() + " " + state.volume()));
+                        "sfo cdp show " + group.name() + "/" + state.volume()));
             }
         }
         return reasons;

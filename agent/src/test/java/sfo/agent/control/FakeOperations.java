@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -329,8 +330,30 @@ final class FakeOperations implements Operations {
     }
 
     @Override
-    public CompletionStage<Answer> resume(String g, Requests.Operator by, Consumer<Progress> listener) {
+    public CompletionStage<Answer> resume(
+            String g, List<String> skip, Requests.Operator by, Consumer<Progress> listener) {
         return act("resume " + g, by, listener);
+    }
+
+    @Override
+    public CompletionStage<Answer> exportBackup(String appliance, OptionalLong sequence) {
+        return CompletableFuture.completedFuture(Answer.done("", "{\"appliance\":\"" + appliance + "\"}"));
+    }
+
+    @Override
+    public CompletionStage<Answer> readBackup(String text, boolean trustSigner) {
+        return CompletableFuture.completedFuture(Answer.done("", new Inventory("a", List.of(G1), Map.of(), Map.of())));
+    }
+
+    @Override
+    public CompletionStage<Answer> rollBack(GroupDefinition backup, Requests.Operator by) {
+        return act("roll back " + backup.name(), by, news -> {});
+    }
+
+    @Override
+    public CompletionStage<Answer> recoverGroup(
+            GroupDefinition backup, boolean dryRun, Requests.Operator by, Consumer<Progress> listener) {
+        return act("recover " + backup.name(), by, listener);
     }
 
     @Override

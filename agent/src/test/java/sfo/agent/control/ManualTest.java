@@ -47,7 +47,8 @@ class ManualTest {
     private static final Pattern SETTINGS_KEY = Pattern.compile("\\.(?!equals\\()\\w+\\(\\s*\"([a-z][a-z-]*)\"");
 
     /** These need a file or a third appliance that the fake agent lacks, so they are parsed but not run. */
-    private static final Pattern PARSED_ONLY = Pattern.compile("sfo (share import|group replace) .*");
+    private static final Pattern PARSED_ONLY =
+            Pattern.compile("sfo (share import|group replace|backup export|backup restore) .*");
 
     private final CommandLine words = Words.tree(80, verb -> {});
 

@@ -782,6 +782,8 @@ class WordsTest {
             Map.entry("backup show", "a 17"),
             Map.entry("backup diff", "a 16 17"),
             Map.entry("backup verify", ""),
+            Map.entry("backup export", "a 17"),
+            Map.entry("backup restore", "g1 a 16"),
             Map.entry("checkpoint show", "g1"),
             Map.entry("plugin list", ""));
     /** Those that a person is asked about first. */
@@ -793,6 +795,7 @@ class WordsTest {
             "group replace",
             "group destroy",
             "failover",
+            "backup restore",
             "share import",
             "share destroy",
             "target set",

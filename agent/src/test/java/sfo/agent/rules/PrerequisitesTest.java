@@ -3,6 +3,7 @@ package sfo.agent.rules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import sfo.protocol.control.Views.PluginView;
@@ -12,6 +13,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Lease;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource;
 
@@ -52,7 +54,17 @@ class PrerequisitesTest {
     @Test
     void everyKindOfResourceHasARule() {
         GroupDefinition everything = Sample.group()
-                .withVolumes(List.of(Sample.volume("tank"), Sample.on(Volume.FileSystem.ZFS, Sample.volume("pool"))))
+                .withVolumes(List.of(
+                        Sample.volume("tank"),
+                        Sample.on(Volume.FileSystem.ZFS, Sample.volume("pool")),
+                        new Volume(
+                                "fast",
+                                1L << 30,
+                                Volume.FileSystem.EXT4,
+                                Volume.Mode.ASYNCHRONOUS,
+                                Volume.LinkLoss.SOLO,
+                                10811,
+                                Map.of())))
                 .withTargets(List.of(Sample.target("vm", 1)))
                 .withServices(List.of(Sample.scrub("scrub", "tank", "@daily", Sample.NOON)))
                 .withLease(Optional.of(new Lease(5)));
@@ -108,5 +120,26 @@ class PrerequisitesTest {
         assertThat(Prerequisites.toFailOver(SMB_ON_EXT4, older, "a"))
                 .extracting(Reason::weight)
                 .containsExactly(Weight.BLOCKS);
+    }
+
+    @Test
+    void newShareOptionsWaitForTheUpgradeOfEveryMember() {
+        GroupDefinition after = Sample.group()
+                .withShares(List.of(new Share(
+                        "x",
+                        Share.Protocol.SMB,
+                        "tank",
+                        "",
+                        false,
+                        false,
+                        List.of(),
+                        9,
+                        Map.of("follow symlinks", "no"))));
+        SurveyView older = new SurveyView("b", List.of(), List.of());
+        SurveyView current =
+                new SurveyView("a", List.of(), List.of(), false, List.of(), List.of(), Feature.supported());
+        assertThat(Prerequisites.toChange(Sample.group(), after, List.of(current, older)))
+                .extracting(Reason::code)
+                .containsExactly(Prerequisites.UPGRADE_NEEDED);
     }
 }

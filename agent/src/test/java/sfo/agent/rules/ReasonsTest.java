@@ -60,7 +60,7 @@ class ReasonsTest {
                                 "MIRROR-MISSING",
                                 Weight.BLOCKS,
                                 "nothing is known here of volume tank",
-                                "sfo cdp show files tank"),
+                                "sfo cdp show files/tank"),
                         new Reason(
                                 "NIC-MISSING",
                                 Weight.BLOCKS,
@@ -105,13 +105,13 @@ class ReasonsTest {
                         "MIRROR-UNFIT",
                         Weight.BLOCKS,
                         "the replica of volume tank here is NEW since an unknown time (the daemon said no)",
-                        "sfo cdp show files tank"));
+                        ReplicaRules.rebuildHint("files", "b")));
         MirrorState quiet =
                 new MirrorState("files", "tank", Role.SECONDARY, claim(1, "a"), Sync.FAILED, AT_NOON, 0, "", "");
         assertThat(assess(Map.of("tank", quiet)))
                 .extracting(Reason::text)
                 .containsExactly("the replica of volume tank here is FAILED since " + NOON);
-        String mend = "look at it with sfo cdp show files tank; to go on with what is here: sfo failover files"
+        String mend = "look at it with sfo cdp show files/tank; to go on with what is here: sfo failover files"
                 + " --accept-loss";
         assertThat(assess(tank(Sync.LOST, AT_NOON)))
                 .containsExactly(new Reason(
@@ -318,7 +318,7 @@ class ReasonsTest {
                                 "MIRROR-FAILED",
                                 Weight.BLOCKS,
                                 "volume tank on a has failed: the daemon said no",
-                                "sfo cdp show files tank on a"));
+                                "fix the cause; or, " + ReplicaRules.rebuildHint("files", "a")));
     }
 
     private static Reason diverged(String since) {
@@ -375,12 +375,12 @@ class ReasonsTest {
                                 "MIRROR-BEHIND",
                                 Weight.LOSSY,
                                 "volume tank is SOLO since " + NOON,
-                                "sfo cdp show files tank"),
+                                "sfo cdp show files/tank"),
                         new Reason(
                                 "MIRROR-BEHIND",
                                 Weight.LOSSY,
                                 "volume tank is FAILED since an unknown time",
-                                "sfo cdp show files tank"));
+                                "sfo cdp show files/tank"));
     }
 
     /** The table of what an operator can set aside, and by what. */

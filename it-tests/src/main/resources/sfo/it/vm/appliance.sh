@@ -38,6 +38,7 @@ mount -t ext4 /dev/ubda "$home/data"
 if [ -n "${zfs:-}" ]; then
     for module in spl zavl znvpair zunicode zlua zzstd icp zcommon zfs; do insmod "$zfs/modules/$module.ko"; done
     cp "$zfs"/sbin/* /sbin/
+    cp -rT "$zfs/share" /usr/share/zfs
     cp -P "$zfs"/lib/* /usr/lib/x86_64-linux-gnu/
     ldconfig
     printf "sfo$appliance" >/etc/hostid

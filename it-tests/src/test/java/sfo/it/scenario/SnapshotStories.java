@@ -228,4 +228,28 @@ abstract class SnapshotStories {
     private boolean follows(String replica, String primary) throws IOException {
         return Sfo.replicating(sfo.status(primary), "PRIMARY") && Sfo.replicating(sfo.status(replica), "SECONDARY");
     }
+
+    @Test
+    @LongTest
+    void groupIsRestoredFromABackupFileAndThePool() throws Exception {
+        inside("a", "sh", "-c", "echo kept | dd of=" + ROOT + "/data/letter conv=fsync");
+        awaitSnapshot();
+        Path backup = lab.folder().resolve("a.backup");
+        onA("backup export --output " + backup);
+        lab.cutPower("a");
+        lab.cutPower("b");
+        // First from the former primary, then from the former replica.
+        for (String appliance : Lab.APPLIANCES) {
+            exec.need(
+                    Call.within(LIMIT),
+                    "rm",
+                    "-r",
+                    lab.folder().resolve(appliance).resolve("data").toString());
+            powerOn(appliance);
+            sfo.awaitDone(appliance, LIMIT, "backup", "list");
+            sfo.must(appliance, "backup", "restore", Lab.GROUP, "--file", backup.toString(), "-y");
+            assertThat(inside(appliance, "cat", ROOT + "/data/letter")).isEqualTo("kept\n");
+            lab.cutPower(appliance);
+        }
+    }
 }

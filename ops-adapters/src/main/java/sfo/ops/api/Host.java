@@ -11,6 +11,8 @@ import sfo.ops.volume.Mirror;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Share;
 import sfo.protocol.plan.Resource;
 
 /** Everything that an agent asks of its host, real or embedded. */
@@ -53,6 +55,29 @@ public interface Host {
     default List<Lack> taken(GroupDefinition group, Call call) throws HostException {
         return List.of();
     }
+
+    /** Problems that only {@code sfo check} looks for, because finding them takes probes on the network. */
+    default List<Reason> probeNetwork(GroupDefinition group, Call call) throws HostException {
+        return List.of();
+    }
+
+    /** What clients cannot use of a group that is served here. Cheap enough for every status request. */
+    default List<Reason> unusable(GroupDefinition group, Call call) throws HostException {
+        return List.of();
+    }
+
+    /** The processes and mounts, other than the group's own, that would keep its volumes from being unmounted. */
+    default List<Reason> busyMounts(GroupDefinition group) throws HostException {
+        return List.of();
+    }
+
+    /**
+     * Validates shares before they are defined.
+     *
+     * @param mounted whether their volumes are mounted here. If so, their directories must be usable, and a missing default
+     *     directory is created.
+     */
+    default void prepareShares(GroupDefinition group, List<Share> shares, boolean mounted) throws HostException {}
 
     /**
      * Gets a machine account for a group that is served here.
@@ -104,7 +129,7 @@ public interface Host {
      */
     Map<String, Long> accounts(Set<String> names, Call call) throws HostException;
 
-    /** {@code listener} is told the group when a server of it ended, however it came. Called on any thread. */
+    /** {@code listener} is told the group when one of its servers ended, or a link or an offline resource changed. Called on any thread. */
     void whenServerEnds(Consumer<String> listener);
 
     /** Ends what a command of this step left running. */

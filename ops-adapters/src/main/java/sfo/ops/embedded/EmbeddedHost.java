@@ -174,6 +174,7 @@ public final class EmbeddedHost implements Host, AutoCloseable {
         List<Adapter<? extends Resource>> all = new ArrayList<>();
         all.add(mirror.primary());
         all.add(mirror.mirrored());
+        all.add(faults.around(mounts.check()));
         all.add(faults.around(mounts));
         all.add(faults.around(new Pools(mounts)));
         all.addAll(new NetworkAdapters(this).all());

@@ -122,7 +122,7 @@ final class EmbeddedMirror implements Mirror {
                                 Role.IDLE,
                                 Claim.NONE,
                                 Sync.NEW,
-                                Optional.empty(),
+                                Optional.of(Instant.now()),
                                 false,
                                 Optional.empty(),
                                 volume.onLinkLoss(),

@@ -11,6 +11,7 @@ import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
+import sfo.ops.api.StaleClaim;
 import sfo.ops.embedded.Volumes.VolumeId;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Claim;
@@ -96,6 +97,13 @@ final class FileSystems implements Adapter<Resource.MountedVolume> {
     @Override
     public void apply(Resource.MountedVolume resource, Call call) throws HostException {
         VolumeId id = new VolumeId(resource.group(), resource.volume().name());
+        Claim found = host.act(() -> host.world().locked(() -> claimOn(id)));
+        if (found.compareTo(resource.claim()) > 0) {
+            throw new StaleClaim(
+                    id + " carries claim " + found.tag() + ", higher than "
+                            + resource.claim().tag() + ": " + found.appliance() + " had it mounted since",
+                    found.generation());
+        }
         host.change(() -> {
             if (volumes.running(id).role() != sfo.protocol.model.MirrorState.Role.PRIMARY) {
                 throw new IOException(id + " is not primary on " + host.appliance() + ": it can't be mounted");
@@ -103,11 +111,7 @@ final class FileSystems implements Adapter<Resource.MountedVolume> {
             if (!Files.exists(volumes.data(id).resolve(MARK))) {
                 throw new IOException(id + " has no file system on " + host.appliance());
             }
-            Claim found = claimOn(id);
-            if (found.compareTo(resource.claim()) > 0) {
-                throw new IOException(id + " carries claim " + found.tag() + ", higher than "
-                        + resource.claim().tag() + ": " + found.appliance() + " had it mounted since");
-            }
+
             Disk.write(file(id), new Mount(resource.mountPoint(), id.group(), id.volume()));
             if (!found.equals(resource.claim())) {
                 // padded: a shorter claim leaves no rest of a longer one behind
@@ -127,5 +131,34 @@ final class FileSystems implements Adapter<Resource.MountedVolume> {
                 Disk.write(file(id), new Mount(before.get("mounted"), id.group(), id.volume()));
             }
         });
+    }
+
+    /** A volume here is a directory, which is sound if it exists. */
+    Adapter<Resource.CheckedFileSystem> check() {
+        return new Simple<>(Resource.CheckedFileSystem.class, host) {
+            @Override
+            Facts look(Resource.CheckedFileSystem r) {
+                return Files.isDirectory(
+                                volumes.data(new VolumeId(r.group(), r.volume().name())))
+                        ? Facts.NOTHING
+                        : Facts.of("missing", "yes");
+            }
+
+            @Override
+            public boolean holds(Resource.CheckedFileSystem r, Facts facts) {
+                return facts.isNothing();
+            }
+
+            @Override
+            void make(Resource.CheckedFileSystem r) throws IOException {
+                if (!holds(r, look(r))) {
+                    throw new IOException(
+                            "the directory of volume " + r.volume().name() + " is missing");
+                }
+            }
+
+            @Override
+            void putBack(Resource.CheckedFileSystem r, Facts before) {}
+        };
     }
 }

@@ -70,7 +70,7 @@ final class PrimaryAdapter implements Adapter<Resource.PrimaryVolume> {
             if (entry.claim().compareTo(claim) > 0) {
                 throw new IOException(id + " on " + host.appliance() + " has seen claim "
                         + entry.claim().tag() + ", higher than " + claim.tag()
-                        + ": ask sfo status who holds the group");
+                        + "; see: sfo status");
             }
             boolean primary = volumes.running(id).role() == Role.PRIMARY;
             if (primary && entry.claim().equals(claim)) {

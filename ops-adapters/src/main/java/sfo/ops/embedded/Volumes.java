@@ -99,8 +99,7 @@ final class Volumes {
 
     Entry need(VolumeId id) throws IOException {
         return entry(id)
-                .orElseThrow(() -> new IOException(
-                        id + " was never made on " + appliance + ": sfo cdp create makes it on every member"));
+                .orElseThrow(() -> new IOException(id + " was never made on " + appliance + "; see: sfo status"));
     }
 
     void record(VolumeId id, Entry entry) throws IOException {

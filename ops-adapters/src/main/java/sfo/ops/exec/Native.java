@@ -46,7 +46,10 @@ public final class Native {
     private static final int LISTEN = 10;
     private static final int LAST_DATA_RECEIVED = 52;
     private static final int LAST_ACK_RECEIVED = 56;
-    private static final int TCP_INFO_BYTES = 104;
+    private static final int LAST_DATA_SENT = 44;
+    private static final int BYTES_ACKED = 120;
+    private static final int BYTES_RECEIVED = 128;
+    private static final int TCP_INFO_BYTES = 136;
     private static final int O_EXCL = 0x80;
     private static final int O_CLOEXEC = 0x80000;
     private static final int EBUSY = 16;
@@ -93,8 +96,11 @@ public final class Native {
      *
      * @param fd its number in its process
      * @param silence how long it has heard nothing from its peer, data or acknowledgement; empty if it listens
+     * @param transferred the bytes that it has received, and that its peer has acknowledged
+     * @param sinceSent how long ago it last sent data
+     * @param unanswered whether it has received no data since then
      */
-    public record Tcp(int fd, Optional<Duration> silence) {}
+    public record Tcp(int fd, Optional<Duration> silence, long transferred, Duration sinceSent, boolean unanswered) {}
 
     private Native() {}
 
@@ -264,11 +270,17 @@ public final class Native {
             set(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, (int) limit.toMillis());
         }
         if (state == LISTEN) {
-            return Optional.of(new Tcp(fd, Optional.empty()));
+            return Optional.of(new Tcp(fd, Optional.empty(), 0, Duration.ZERO, false));
         }
         long data = Integer.toUnsignedLong(info.getInt(LAST_DATA_RECEIVED));
         long ack = Integer.toUnsignedLong(info.getInt(LAST_ACK_RECEIVED));
-        return Optional.of(new Tcp(fd, Optional.of(Duration.ofMillis(Math.min(data, ack)))));
+        long sent = Integer.toUnsignedLong(info.getInt(LAST_DATA_SENT));
+        return Optional.of(new Tcp(
+                fd,
+                Optional.of(Duration.ofMillis(Math.min(data, ack))),
+                info.getLong(BYTES_ACKED) + info.getLong(BYTES_RECEIVED),
+                Duration.ofMillis(sent),
+                sent < data));
     }
 
     /** Nothing to bound, if it is no TCP socket, or none any more. */

@@ -91,7 +91,7 @@ public final class AllocatedFiles implements LunFiles {
         }
     }
 
-    private static boolean isMounted(Path folder) throws IOException {
+    public static boolean isMounted(Path folder) throws IOException {
         return Files.isDirectory(folder)
                 && !Files.getAttribute(folder, "unix:dev").equals(Files.getAttribute(folder.resolve(".."), "unix:dev"));
     }

@@ -10,6 +10,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import sfo.config.load.Settings;
@@ -34,15 +35,19 @@ import sfo.ops.iscsi.KernelIscsiAdapter;
 import sfo.ops.iscsi.LioModules;
 import sfo.ops.network.Namespace;
 import sfo.ops.network.Network;
+import sfo.ops.network.NetworkChecks;
 import sfo.ops.share.Accounts;
 import sfo.ops.share.AnsweringSharesAdapter;
 import sfo.ops.share.DomainMember;
 import sfo.ops.share.GroupServers;
 import sfo.ops.share.KernelNfsAdapter;
 import sfo.ops.share.NfsServerAdapter;
+import sfo.ops.share.ShareChecks;
 import sfo.ops.share.SmbServerAdapter;
 import sfo.ops.share.StartedAtBoot;
+import sfo.ops.volume.BusyMounts;
 import sfo.ops.volume.DrbdMirror;
+import sfo.ops.volume.FileSystemCheck;
 import sfo.ops.volume.FileSystemMount;
 import sfo.ops.volume.FoundStorage;
 import sfo.ops.volume.Mirror;
@@ -61,6 +66,8 @@ import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Domain;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.KernelServer;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource;
 
@@ -84,10 +91,14 @@ public final class LinuxHost implements Host, AutoCloseable {
     private final VolumeServices services;
     private final FenceAgents fences;
     private final FoundStorage found;
+    private final OfflineResources offline;
+    private final Settings settings;
     private final Map<String, List<Adapter<? extends Resource>>> families = new TreeMap<>();
 
     /** @param keys for what this process itself sends to other agents */
     public LinuxHost(Settings settings, Supplier<SSLContext> keys) {
+        this.settings = settings;
+        offline = new OfflineResources(settings.run().resolve("offline"));
         StorageNetwork storage = new StorageNetwork(
                 settings.mirrorAddress(), settings.tls(), settings.resyncLimit(), settings.kernelNbd());
         ownMirror = new QemuMirror(
@@ -113,18 +124,19 @@ public final class LinuxHost implements Host, AutoCloseable {
                 List.of(
                         mirror.primary(),
                         mirror.mirrored(),
+                        new FileSystemCheck(exec, mirror::disk, settings.run().resolve("fsck")),
                         new FileSystemMount(exec, mirror::disk),
                         new PoolImport(exec, mirror::disk)));
         families.put("network", network.adapters());
         families.put(
                 "share",
-                List.of(
+                withoutOffline(
                         new SmbServerAdapter(exec, servers),
                         new ByKernel<>(Resource.NfsServer::kernel, kernelNfs, new NfsServerAdapter(exec, servers)),
                         new AnsweringSharesAdapter(exec)));
         families.put(
                 "target",
-                List.of(
+                withoutOffline(
                         new ByKernel<>(
                                 server -> !server.portals().isEmpty(), kernelIscsi, new IscsiServerAdapter(servers)),
                         new AnsweringTargetsAdapter(this::mountPoint)));
@@ -134,6 +146,12 @@ public final class LinuxHost implements Host, AutoCloseable {
         families.put("auto-service", List.of(services.adapter()));
         fences = new FenceAgents(exec, settings.peers());
         found = new FoundStorage(exec, ownMirror.records());
+    }
+
+    private List<Adapter<? extends Resource>> withoutOffline(Adapter<?>... adapters) {
+        return Stream.of(adapters)
+                .<Adapter<? extends Resource>>map(adapter -> new WithoutOffline<>(adapter, offline))
+                .toList();
     }
 
     @Override
@@ -233,6 +251,48 @@ public final class LinuxHost implements Host, AutoCloseable {
     }
 
     @Override
+    public List<Reason> probeNetwork(GroupDefinition group, Call call) throws HostException {
+        return new NetworkChecks(exec, probe(), settings).of(group, call);
+    }
+
+    @Override
+    public List<Reason> unusable(GroupDefinition group, Call call) throws HostException {
+        return Stream.concat(
+                        network.deadLinks(group, settings.appliance(), call).stream(),
+                        offline.report(group, mounts(group)).stream())
+                .toList();
+    }
+
+    @Override
+    public List<Reason> busyMounts(GroupDefinition group) throws HostException {
+        List<Reason> busy = new ArrayList<>();
+        for (Volume volume : group.volumes()) {
+            BusyMounts.of(
+                            volume,
+                            mountPoint(group.name(), volume.name()),
+                            Namespace.of(group.name()).processes())
+                    .ifPresent(busy::add);
+        }
+        return busy;
+    }
+
+    @Override
+    public void prepareShares(GroupDefinition group, List<Share> shares, boolean mounted) throws HostException {
+        ShareChecks.validate(group, shares, mounts(group));
+        if (mounted) {
+            ShareChecks.requireDirectories(
+                    shares, mounts(group), group.byKernel().contains(KernelServer.NFS));
+        }
+    }
+
+    private Map<String, String> mounts(GroupDefinition group) {
+        return group.volumes().stream()
+                .collect(Collectors.toMap(
+                        Volume::name,
+                        volume -> mountPoint(group.name(), volume.name()).toString()));
+    }
+
+    @Override
     public String join(Requests.Join join, Path state, Call call) throws HostException {
         return domains.join(join, state, call);
     }
@@ -280,6 +340,8 @@ public final class LinuxHost implements Host, AutoCloseable {
     @Override
     public void whenServerEnds(Consumer<String> listener) {
         servers.whenEnded(listener);
+        network.whenLinkChanges(listener);
+        offline.whenRepaired(listener);
     }
 
     @Override

@@ -2,6 +2,7 @@ package sfo.ops.network;
 
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -73,6 +74,12 @@ final class Inquiry implements AutoCloseable {
     /** Asks by ICMP echo, by way of the kernel's routes; {@code device} forces one. */
     void echo(Namespace where, Optional<String> device, Collection<InetAddress> targets, Call call)
             throws HostException {
+        echo(where, device, targets, 0, call);
+    }
+
+    /** @param size the least size of each IP packet, in bytes */
+    void echo(Namespace where, Optional<String> device, Collection<InetAddress> targets, int size, Call call)
+            throws HostException {
         for (boolean v6 : new boolean[] {false, true}) {
             List<InetAddress> asked = targets.stream()
                     .filter(a -> (a.getAddress().length == 16) == v6)
@@ -89,7 +96,9 @@ final class Inquiry implements AutoCloseable {
                         : Optional.empty();
             });
             for (int i = 0; i < asked.size(); i++) {
-                byte[] packet = Frames.echo(v6, id, i);
+                byte[] header = Frames.echo(v6, id, i);
+                // Padding with zeros leaves the checksum valid.
+                byte[] packet = Arrays.copyOf(header, Math.max(header.length, size - (v6 ? 40 : 20)));
                 InetAddress target = asked.get(i);
                 questions.add(new Question(target, socket, () -> socket.send(packet, target)));
             }

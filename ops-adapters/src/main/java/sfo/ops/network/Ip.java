@@ -29,6 +29,7 @@ final class Ip {
      * @param kind such as {@code macvlan}; empty for hardware
      * @param parent index of the device below, 0 if none or not known by index
      * @param parentName name of the device below, if in the same namespace
+     * @param masterKind the kind of its master, such as {@code bridge}
      */
     record Link(
             int index,
@@ -41,12 +42,14 @@ final class Ip {
             String master,
             int parent,
             String parentName,
-            List<Cidr> addresses) {
+            List<Cidr> addresses,
+            int mtu,
+            String masterKind) {
 
         /** A macvlan as it is right after it was made. */
         static Link fresh(String name, Optional<Mac> mac) {
             String address = mac.map(Mac::value).orElse("");
-            return new Link(0, name, address, false, false, true, "macvlan", "", 0, "", List.of());
+            return new Link(0, name, address, false, false, true, "macvlan", "", 0, "", List.of(), 0, "");
         }
 
         /** Addresses that were given to it; the kernel makes those of the link alone by itself. */
@@ -179,6 +182,8 @@ final class Ip {
                 node.path("master").asText(),
                 node.path("link_index").asInt(),
                 node.path("link").asText(),
-                addresses);
+                addresses,
+                node.path("mtu").asInt(),
+                node.path("linkinfo").path("info_slave_kind").asText());
     }
 }

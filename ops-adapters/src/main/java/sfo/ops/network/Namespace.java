@@ -88,7 +88,7 @@ public record Namespace(Optional<String> name) {
     }
 
     /** Processes whose network this is, the agent excepted. */
-    List<ProcessHandle> processes() throws HostException {
+    public List<ProcessHandle> processes() throws HostException {
         String link;
         try {
             link = "net:[" + Files.getAttribute(path(), "unix:ino") + "]";

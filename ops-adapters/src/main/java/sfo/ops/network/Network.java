@@ -1,6 +1,8 @@
 package sfo.ops.network;
 
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -8,7 +10,10 @@ import sfo.ops.api.Lack;
 import sfo.ops.api.LifeProbe;
 import sfo.ops.exec.Exec;
 import sfo.protocol.control.Views.NicView;
+import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Nic;
+import sfo.protocol.model.Reason;
 import sfo.protocol.plan.Resource;
 
 /** Everything of this package for one host. Closing it ends what it still announces; what is served stays. */
@@ -20,6 +25,7 @@ public final class Network implements AutoCloseable {
     private final Overheard overheard = new Overheard();
 
     private final LeaseAdapter lease;
+    private final LinkWatch linkWatch;
     private final Connections connections = new Connections();
 
     /** @param host where the appliance's NICs are: {@link Namespace#OWN}, but for tests */
@@ -28,6 +34,7 @@ public final class Network implements AutoCloseable {
         this.ip = new Ip(exec);
         this.needs = new Needs(exec);
         this.lease = new LeaseAdapter(exec);
+        this.linkWatch = new LinkWatch(ip, host);
     }
 
     /** Of group host, free address, the closed interface, its lease, the raised one and the open one; to be called once. */
@@ -56,6 +63,34 @@ public final class Network implements AutoCloseable {
         return new Nics(ip, host).survey(call);
     }
 
+    /** From now on, {@code listener} is called for every group served here when a link of the host changes. */
+    public void whenLinkChanges(Consumer<String> listener) {
+        linkWatch.start(listener);
+    }
+
+    /** The failover interfaces of a served group whose NIC is missing or has no carrier. */
+    public List<Reason> deadLinks(GroupDefinition group, String appliance, Call call) throws HostException {
+        List<Reason> found = new ArrayList<>();
+        for (FailoverInterface slot : group.interfaces()) {
+            Nic nic = ClosedInterfaceAdapter.nic(slot, appliance);
+            boolean alive = nic.use() == Nic.Use.SPARE
+                    ? ip.link(Namespace.of(group.name()), slot.slot(), call)
+                            .filter(Ip.Link::carrier)
+                            .isPresent()
+                    : linkWatch.links(call).stream()
+                            .anyMatch(link -> link.name().equals(nic.device()) && link.carrier());
+            if (!alive) {
+                found.add(new Reason(
+                        "NOT-SERVED",
+                        Reason.Weight.WARNS,
+                        "clients cannot reach " + slot.slot() + ": NIC " + nic.device() + " of " + appliance
+                                + " is missing or has no carrier",
+                        "bring the NIC up; the interface is then restored automatically"));
+            }
+        }
+        return found;
+    }
+
     /** See {@link sfo.ops.api.Host#connections}; starts no process. */
     public List<String> connections(String group) throws HostException {
         return connections.of(group);
@@ -70,5 +105,6 @@ public final class Network implements AutoCloseable {
     public void close() {
         announcer.close();
         overheard.close();
+        linkWatch.close();
     }
 }

@@ -32,7 +32,9 @@ final class Nics {
                         link.mac(),
                         link.carrier(),
                         link.addresses().stream().map(Cidr::toString).toList(),
-                        survey.use(link).orElse("free")))
+                        survey.use(link).orElse("free"),
+                        link.mtu(),
+                        link.masterKind().equals("vrf") ? "" : link.master()))
                 .toList();
     }
 

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -164,7 +165,7 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
                             .device();
                     throw new HostException("gateway " + asked.getKey().getHostAddress() + " does not answer "
                             + asked.getValue().getHostAddress() + " on NIC " + nic
-                            + " of this appliance: look at its cable, its switch port and its VLAN, or make the group with another gateway: sfo group destroy "
+                            + " of this appliance: look at its cable, its switch port, its VLAN and whether the switch accepts a second MAC address, or make the group with another gateway: sfo group destroy "
                             + resource.group());
                 }
             }
@@ -196,12 +197,33 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
                     return;
                 }
             }
+            refuseFilteredMac(nic, group, link, known, call);
             call.progress()
                     .accept("none of " + known.size() + " known neighbours answers " + definition.slot()
                             + " (no gateway is set)");
         }
         if (!awaitCarrier(ip, group, definition.slot(), call).carrier()) {
             throw new HostException("NIC " + nic + " has no carrier: look at its cable and its switch port");
+        }
+    }
+
+    /** If neighbours answer the NIC but not the failover interface on it, the switch drops frames of the second MAC address. */
+    private void refuseFilteredMac(
+            String device, Namespace group, Ip.Link link, Map<InetAddress, InetAddress> known, Call call)
+            throws HostException {
+        Ip.Link nic = Nics.named(device, ip.links(host, call), link.name());
+        try (Inquiry control = new Inquiry();
+                Inquiry retry = new Inquiry()) {
+            control.neighbours(
+                    host, nic, known.keySet().stream().collect(Collectors.toMap(to -> to, nic::senderFor)), call);
+            retry.neighbours(group, link, known, call);
+            if (!control.run(Inquiry.Rhythm.SHORT, a -> !a.isEmpty(), call).isEmpty()
+                    && retry.run(Inquiry.Rhythm.PATIENT, a -> !a.isEmpty(), call)
+                            .isEmpty()) {
+                throw new HostException(
+                        "neighbours answer NIC " + device + " but not the failover MAC " + link.mac()
+                                + ": allow a second MAC address on its switch port (VMware: forged transmits and MAC learning)");
+            }
         }
     }
 

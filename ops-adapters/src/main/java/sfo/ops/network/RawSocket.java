@@ -114,6 +114,18 @@ final class RawSocket implements AutoCloseable {
                 () -> open(v6 ? Libc.AF_INET6 : Libc.AF_INET, Libc.IPPROTO_RAW, "IP packets", socket -> {}), call);
     }
 
+    /** Receives a message whenever a link is added, changed or removed (rtnetlink, RTMGRP_LINK). */
+    static RawSocket linkEvents(Namespace where, Call call) throws HostException {
+        byte[] address = ByteBuffer.allocate(12)
+                .order(ByteOrder.nativeOrder())
+                .putShort(0, (short) Libc.AF_NETLINK)
+                .putInt(8, 1)
+                .array();
+        return where.call(
+                () -> open(Libc.AF_NETLINK, 0, "link events", socket -> Libc.bind(socket, address, address.length)),
+                call);
+    }
+
     private interface Setup {
         void on(int socket);
     }

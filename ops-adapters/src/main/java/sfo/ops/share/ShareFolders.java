@@ -25,7 +25,7 @@ final class ShareFolders {
         if (mount == null) {
             throw new HostException("share " + share.name() + " lies on volume " + share.volume()
                     + ", which is not mounted by this plan (mounted are " + mounts.keySet()
-                    + "); type: sfo share show");
+                    + "); type: sfo share list");
         }
         return Path.of(mount, share.path().isEmpty() ? ROOT : share.path());
     }
@@ -47,7 +47,7 @@ final class ShareFolders {
             }
             if (!Files.isDirectory(folder)) {
                 throw new HostException("share " + share.name() + ": " + folder
-                        + " is no folder; make it (mkdir) or remove the share (sfo share remove)");
+                        + " is not a directory; to create it, run: mkdir -p " + folder);
             }
         }
     }

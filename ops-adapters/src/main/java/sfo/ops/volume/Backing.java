@@ -28,24 +28,51 @@ record Backing(Path path, Volume volume) {
     /** What reads past the cache begin and end at, on any disk of today. */
     private static final int BLOCK = 4096;
 
+    private static final int S_IFMT = 0xF000;
+    private static final int S_IFBLK = 0x6000;
+
     private static final long OF_A_HOLE = sum(ByteBuffer.allocate(Mirror.PIECE));
 
-    /** @throws HostException if it is a file that nobody knows, or a device that is too small */
+    /** @throws HostException unless the path names a file, a block device that is large enough, or a place for a new file */
     void check() throws HostException {
-        if (Files.isRegularFile(path)) {
-            throw new HostException(
-                    path + " exists already, and no record tells what is in it; remove it, or give volume "
-                            + volume.name() + " another backing");
-        }
-        if (isDevice()) {
-            try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-                if (channel.size() < volume.bytes()) {
-                    throw new HostException(path + " has " + channel.size() + " bytes; volume " + volume.name()
-                            + " needs " + volume.bytes());
+        try {
+            if (!Files.exists(path)) {
+                if (Files.isSymbolicLink(path)
+                        || MadeFolders.nearest(path).toRealPath().startsWith("/dev")) {
+                    throw new HostException(
+                            "device " + path + " does not exist; to list the disks, run: ls -l /dev/disk/by-id");
                 }
-            } catch (IOException e) {
-                throw new HostException("cannot look at " + path + ": " + e.getMessage(), e);
+                return;
             }
+            if (!Files.isRegularFile(path)) {
+                if (((int) Files.getAttribute(path, "unix:mode") & S_IFMT) != S_IFBLK) {
+                    throw new HostException(path + " is neither a block device nor a regular file");
+                }
+                needLargeEnough();
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot inspect " + path + ": " + e.getMessage(), e);
+        }
+        needFree();
+    }
+
+    /** Whether the file exists and is more than a hole. */
+    boolean hasData() throws HostException {
+        try {
+            return Files.exists(path) && Native.nextData(path, 0) != Long.MAX_VALUE;
+        } catch (IOException e) {
+            throw new HostException("cannot read " + path + ": " + e.getMessage(), e);
+        }
+    }
+
+    void needLargeEnough() throws HostException {
+        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
+            if (channel.size() < volume.bytes()) {
+                throw new HostException(path + " has " + channel.size() + " bytes; volume " + volume.name() + " needs "
+                        + volume.bytes());
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot read " + path + ": " + e.getMessage(), e);
         }
     }
 
@@ -61,11 +88,7 @@ record Backing(Path path, Volume volume) {
             }
             Files.createDirectories(folder);
             try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
-                if (file.length() > volume.bytes()) {
-                    throw new HostException(path + " has " + file.length() + " bytes; expected " + volume.bytes()
-                            + " or less: a volume never shrinks");
-                }
-                file.setLength(volume.bytes());
+                file.setLength(Math.max(file.length(), volume.bytes()));
                 file.getFD().sync();
             }
             Durable.sync(folder);

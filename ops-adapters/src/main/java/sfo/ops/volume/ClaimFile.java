@@ -6,6 +6,7 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -103,6 +104,19 @@ final class ClaimFile {
             return all.map(path -> String.valueOf(path.getFileName()))
                     .filter(name -> name.startsWith(SECOND_NAME))
                     .findAny();
+        }
+    }
+
+    /** Whether the file system has stopped after an error. XFS, and ext4 on some kernels, still show as mounted read-write. */
+    static boolean refusesWrites(Path point) {
+        try {
+            FileChannel.open(point.resolve(FOLDER).resolve(FILE), StandardOpenOption.WRITE)
+                    .close();
+            return false;
+        } catch (NoSuchFileException neverServed) {
+            return false;
+        } catch (IOException refused) {
+            return true;
         }
     }
 }

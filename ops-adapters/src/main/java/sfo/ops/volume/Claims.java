@@ -1,6 +1,7 @@
 package sfo.ops.volume;
 
 import sfo.ops.api.HostException;
+import sfo.ops.api.StaleClaim;
 import sfo.protocol.model.Claim;
 
 /** The rule for claims on a volume: only the same or a higher one. */
@@ -17,12 +18,16 @@ final class Claims {
             return;
         }
         if (claim.conflictsWith(seen)) {
-            throw new HostException(what + " has met claim " + seen.tag() + ", and claim " + claim.tag()
-                    + " is another one of the same generation; decide which is right: sfo resolve " + group);
+            throw new StaleClaim(
+                    what + " has met claim " + seen.tag() + ", and claim " + claim.tag()
+                            + " is another one of the same generation; decide which is right: sfo resolve " + group,
+                    seen.generation());
         }
         if (claim.compareTo(seen) < 0) {
-            throw new HostException(what + " has met claim " + seen.tag() + ", which is higher than " + claim.tag()
-                    + ": refused; see who holds the group: sfo status " + group);
+            throw new StaleClaim(
+                    what + " has met claim " + seen.tag() + ", which is higher than " + claim.tag()
+                            + ": refused; see who holds the group: sfo status " + group,
+                    seen.generation());
         }
     }
 }

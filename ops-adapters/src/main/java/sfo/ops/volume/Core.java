@@ -60,18 +60,17 @@ final class Core {
         file.put("filename", backing.toString());
         file.put("discard", "unmap");
         file.put("cache", Map.of("direct", direct));
-        return List.of("--blockdev", Json.text(file), "--blockdev", Json.text(volume(BACKING, device, bytes)));
+        return List.of("--blockdev", Json.text(file), "--blockdev", Json.text(volume(BACKING, bytes)));
     }
 
-    private static Map<String, Object> volume(String over, boolean device, long bytes) {
+    private static Map<String, Object> volume(String over, long bytes) {
         Map<String, Object> raw = new LinkedHashMap<>();
         raw.put("driver", "raw");
         raw.put("node-name", NODE);
         raw.put("file", over);
         raw.put("discard", "unmap");
-        if (device) {
-            raw.put("size", bytes); // both sides are equally large, whatever the devices are
-        }
+        // Backings may be larger than the volume, and differ. QEMU requires whole sectors.
+        raw.put("size", (bytes + 511) / 512 * 512);
         return raw;
     }
 
@@ -278,8 +277,7 @@ final class Core {
     }
 
     private void layOver(String node, Backing backing, Call call) throws HostException {
-        Map<String, Object> volume =
-                volume(node, backing.isDevice(), backing.volume().bytes());
+        Map<String, Object> volume = volume(node, backing.volume().bytes());
         daemon.execute(call, "blockdev-reopen", Map.of("options", List.of(volume)));
     }
 

@@ -55,6 +55,9 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
             return Facts.of(
                     "mounted", "no", "folder", MadeFolders.nearest(point).toString());
         }
+        if (isBroken(mount.get(), disk(resource))) {
+            return Facts.of("mounted", "failed", "folder", point.toString());
+        }
         boolean ours = isOf(mount.get(), disk(resource));
         return Facts.of(
                 "mounted",
@@ -134,7 +137,7 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
     }
 
     private static boolean isBroken(Mounts.Mount mount, Path disk) throws HostException {
-        return mount.readOnly() && isOf(mount, disk);
+        return isOf(mount, disk) && (mount.readOnly() || ClaimFile.refusesWrites(mount.point()));
     }
 
     /** Every subvolume and every dataset has a device number of its own. */

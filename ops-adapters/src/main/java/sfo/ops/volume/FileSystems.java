@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
@@ -80,5 +81,34 @@ final class FileSystems {
         Files.setPosixFilePermissions(root.resolve("data"), PosixFilePermissions.fromString("rwxrwxrwx"));
         Files.createDirectories(root.resolve(".sfo"));
         Files.setPosixFilePermissions(root.resolve(".sfo"), PosixFilePermissions.fromString("rwx------"));
+    }
+
+    /** Looks for {@code .sfo} through a read-only loop device, without replaying the journal. */
+    static boolean hasStateDirectory(Exec exec, Backing backing, Path point, Call call) throws HostException {
+        String options = switch (backing.volume().fileSystem()) {
+            case XFS -> "norecovery,nouuid";
+            case BTRFS -> "rescue=nologreplay";
+            default -> "noload";
+        };
+        try {
+            Files.createDirectories(point);
+            try {
+                exec.need(
+                        call,
+                        "mount",
+                        "-t",
+                        backing.volume().fileSystem().name().toLowerCase(Locale.ROOT),
+                        "-o",
+                        "loop,ro," + options,
+                        backing.path().toString(),
+                        point.toString());
+                return Files.isDirectory(point.resolve(".sfo"));
+            } finally {
+                Mounts.unmount(exec, point, call);
+                Files.delete(point);
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot use " + point + " as a mount point: " + e.getMessage(), e);
+        }
     }
 }

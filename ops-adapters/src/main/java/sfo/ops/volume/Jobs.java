@@ -120,6 +120,13 @@ final class Jobs {
         return why;
     }
 
+    /** Whether a mirror that is up to date is waiting for a write. */
+    boolean hasPendingWrites(Call call) throws HostException {
+        return job(JOB, call)
+                .filter(job -> job.path("status").asText().equals("ready") && !isIdle(job))
+                .isPresent();
+    }
+
     /** No write of a client is on its way. */
     private static boolean isIdle(JsonNode job) {
         return job.path("current-progress").asLong()

@@ -49,6 +49,27 @@ public interface Mirror {
         return List.of();
     }
 
+    /**
+     * Throws if {@link #create} would refuse the backing. Changes nothing.
+     *
+     * @param wipe whether existing data may be erased
+     */
+    default void checkBacking(String group, Volume volume, boolean wipe, Call call) throws HostException {}
+
+    /** Throws unless the backing is the disk that this appliance has recorded for the volume. */
+    default void verifyBacking(String group, Volume volume, Call call) throws HostException {}
+
+    /** Erases the signatures on an unused backing. Leaves an intact replica of this volume alone. */
+    default void wipeBacking(String group, Volume volume, Call call) throws HostException {}
+
+    /** Throws if {@link #recover} would not find the volume. Changes nothing. */
+    default void checkRecoverable(String group, Volume volume, Call call) throws HostException {}
+
+    /** Takes over a volume whose data is intact but whose record was lost. Never formats. */
+    default void recover(String group, Volume volume, Call call) throws HostException {
+        adopt(group, volume, call);
+    }
+
     /** Makes the backing (a sparse file of the volume's size; a device must be large enough) and the record NEW. */
     void create(String group, Volume volume, Call call) throws HostException;
 
@@ -120,7 +141,8 @@ public interface Mirror {
     /** Primary: ends the mirror in order, the last write delivered; the volume goes on SOLO. */
     void disconnect(String group, Volume volume, Call call) throws HostException;
 
-    /** Primary that was disconnected: forgets what the other side has, so that the next {@link #connect} finds that out. */
+    /** Primary without a link: forgets what the other side has, so that the next {@link #connect} finds that out. Writes
+     * that were waiting for the replica complete without it. */
     default void distrust(String group, Volume volume, Call call) throws HostException {}
 
     /** Bytes of a piece, as {@link #sums} has them. */

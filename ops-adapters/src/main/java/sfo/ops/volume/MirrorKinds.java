@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -113,6 +114,31 @@ public final class MirrorKinds implements Mirror {
     }
 
     @Override
+    public void checkBacking(String group, Volume volume, boolean wipe, Call call) throws HostException {
+        of(volume).checkBacking(group, volume, wipe, call);
+    }
+
+    @Override
+    public void verifyBacking(String group, Volume volume, Call call) throws HostException {
+        of(volume).verifyBacking(group, volume, call);
+    }
+
+    @Override
+    public void wipeBacking(String group, Volume volume, Call call) throws HostException {
+        of(volume).wipeBacking(group, volume, call);
+    }
+
+    @Override
+    public void checkRecoverable(String group, Volume volume, Call call) throws HostException {
+        of(volume).checkRecoverable(group, volume, call);
+    }
+
+    @Override
+    public void recover(String group, Volume volume, Call call) throws HostException {
+        of(volume).recover(group, volume, call);
+    }
+
+    @Override
     public void format(String group, Volume volume, Call call) throws HostException {
         of(volume).format(group, volume, call);
     }
@@ -161,7 +187,10 @@ public final class MirrorKinds implements Mirror {
 
     @Override
     public List<Reason> findings(String group, Volume volume, Call call) throws HostException {
-        return of(volume).findings(group, volume, call);
+        return Stream.concat(
+                        of(volume).findings(group, volume, call).stream(),
+                        snapshots.poolFindings(group, volume, call).stream())
+                .toList();
     }
 
     @Override

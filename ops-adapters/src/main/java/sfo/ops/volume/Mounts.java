@@ -15,6 +15,8 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
@@ -58,7 +60,7 @@ final class Mounts {
 
     /** By the file system's own options: it may have made itself read-only after an error. */
     private static boolean isReadOnly(String options) {
-        return List.of(options.split(",", -1)).contains("ro");
+        return Stream.of(options.split(",", -1)).anyMatch(List.of("ro", "emergency_ro", "shutdown")::contains);
     }
 
     /** The topmost mount at {@code point}. */
@@ -191,16 +193,22 @@ final class Mounts {
     }
 
     private static SortedSet<String> users(Path point) throws HostException {
+        return users(point, mount -> true, process -> true);
+    }
+
+    /** @param counted selects processes by their directory in /proc */
+    static SortedSet<String> users(Path point, Predicate<Mount> submounts, Predicate<Path> counted)
+            throws HostException {
         SortedSet<String> found = new TreeSet<>();
         Path real = real(point);
         for (Mount mount : all()) {
-            if (mount.point().startsWith(real) && !mount.point().equals(real)) {
+            if (mount.point().startsWith(real) && !mount.point().equals(real) && submounts.test(mount)) {
                 found.add("mount " + mount.point());
             }
         }
         try (DirectoryStream<Path> processes = Files.newDirectoryStream(Path.of("/proc"), "[0-9]*")) {
             for (Path process : processes) {
-                if (holds(process, real)) {
+                if (holds(process, real) && counted.test(process)) {
                     found.add(name(process));
                 }
             }

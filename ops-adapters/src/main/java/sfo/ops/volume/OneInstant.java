@@ -60,18 +60,9 @@ final class OneInstant {
         List<Target> others = sides.others(alone)
                 .flatMap(side -> side.replicatesTo().stream())
                 .toList();
-        StringBuilder cuts = new StringBuilder();
-        for (Target other : others) {
-            String table = table(alone.group, other.volume());
-            cuts.append("add table " + table + "\n");
-            cuts.append("flush table " + table + "\n"); // it may be cut already
-            cuts.append("add chain " + table + " out { type filter hook output priority 0; }\n");
-            cuts.append("add rule " + table + " out " + (other.host().contains(":") ? "ip6" : "ip") + " daddr "
-                    + other.host() + " tcp dport " + other.port() + " drop\n");
-        }
         try {
             if (!others.isEmpty()) {
-                nft(cuts.toString());
+                nft(cuts(alone.group, others));
             }
             return true;
         } catch (HostException e) {
@@ -82,6 +73,24 @@ final class OneInstant {
                     e.getMessage());
             return false;
         }
+    }
+
+    /** Cuts the link of one volume until {@link #mend}. */
+    void cut(Side side, Target replica) throws HostException {
+        nft(cuts(side.group, List.of(replica)));
+    }
+
+    private static String cuts(String group, List<Target> others) {
+        StringBuilder cuts = new StringBuilder();
+        for (Target other : others) {
+            String table = table(group, other.volume());
+            cuts.append("add table " + table + "\n");
+            cuts.append("flush table " + table + "\n"); // it may be cut already
+            cuts.append("add chain " + table + " out { type filter hook output priority 0; }\n");
+            cuts.append("add rule " + table + " out " + (other.host().contains(":") ? "ip6" : "ip") + " daddr "
+                    + other.host() + " tcp dport " + other.port() + " drop\n");
+        }
+        return cuts.toString();
     }
 
     /** Before a link is made anew, or when there will be none. One that stays cut says so by itself: it does not connect. */

@@ -4,6 +4,9 @@ import java.util.Map;
 import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.network.Namespace;
+import sfo.ops.network.PathMtu;
+import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
@@ -43,7 +46,26 @@ final class Primary {
             throw new HostException("volume " + volume.name() + " went on alone since " + record.since() + ", and "
                     + target.host() + " offers the export of before: close that target, then open it anew");
         }
+        if (!equal) {
+            refuseAnotherStall(mirror, side, target, call);
+        }
+        side.stalls.reset();
         begin(mirror, side, record.of(volume).under(claim), target, equal, other, call);
+    }
+
+    /** A resync that cannot finish would stall clients again and leave the replica unusable. */
+    private static void refuseAnotherStall(QemuMirror mirror, Side side, Target target, Call call)
+            throws HostException {
+        if (side.stalls.stalledRecently(System.nanoTime())) {
+            Optional<String> fault =
+                    PathMtu.fault(mirror.exec(), Namespace.OWN, Cidr.literal("replica", target.host()), call);
+            if (fault.isPresent()) {
+                throw new HostException(fault.get());
+            }
+        }
+        if (side.stalls.shouldPause(System.nanoTime())) {
+            throw new HostException("the replica stalled repeatedly; the next attempt follows within a minute");
+        }
     }
 
     private static void begin(
@@ -130,5 +152,16 @@ final class Primary {
         }
         side.jobs.endJobs(call);
         side.core.dropRemote(call);
+    }
+
+    /** Releases the writes that wait, by the policy BLOCK, for a replica that no longer exists. */
+    static void stopWaiting(Side side, Call call) throws HostException {
+        side.examine(call);
+        MirrorRecord record = side.needRecord();
+        if (record.sync() == Sync.BLOCKED) {
+            side.save(record.in(Sync.SOLO, record.since()));
+            side.jobs.endJobs(call);
+            side.core.dropRemote(call);
+        }
     }
 }

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -34,9 +35,20 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
 
     @Override
     public List<Lack> lacks() {
-        return Tools.lacks(
-                Map.of("qemu-storage-daemon", "qemu-system-common", "qemu-io", "qemu-utils", "setsid", "util-linux"),
+        List<Lack> tools = Tools.lacks(
+                Map.of(
+                        "qemu-storage-daemon",
+                        "qemu-system-common",
+                        "qemu-io",
+                        "qemu-utils",
+                        "setsid",
+                        "util-linux",
+                        "blkid",
+                        "util-linux",
+                        "wipefs",
+                        "util-linux"),
                 true);
+        return Stream.concat(tools.stream(), mirror.fuseLack(false).stream()).toList();
     }
 
     @Override
@@ -86,6 +98,9 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
             side.examine(call);
             MirrorRecord record = side.needRecord();
             Claims.refuseStale(record, resource.claim());
+            if (!side.coreDaemon.running() || record.role() != Role.PRIMARY) {
+                mirror.guard(side, resource.volume()).verify(call);
+            }
             if (record.role() != Role.PRIMARY && record.sync() == Sync.INCONSISTENT) {
                 throw new HostException("volume " + side.name
                         + " is inconsistent: a resynchronisation was under way and is " + "not complete since "

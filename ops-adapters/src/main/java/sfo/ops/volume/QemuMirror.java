@@ -21,6 +21,7 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Reason;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource;
@@ -40,6 +41,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     private final Exec exec;
     private final Zfs zfs;
     private final Sides sides;
+    private final FuseExport fuse;
 
     /**
      * Adopts what runs already, and watches it each second.
@@ -59,6 +61,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         this.network = network;
         this.exec = exec;
         this.zfs = zfs;
+        this.fuse = new FuseExport(exec);
         this.sides = new Sides(exec, data, run, network, tick);
     }
 
@@ -123,10 +126,22 @@ public final class QemuMirror implements Mirror, AutoCloseable {
             } catch (HostException e) {
                 trouble = String.valueOf(e.getMessage());
             }
-            return withKept(States.of(side, volume, trouble, call), side, volume);
+            return withKept(withBacking(States.of(side, volume, trouble, call), side, volume, call), side, volume);
         } finally {
             side.lock.unlock();
         }
+    }
+
+    /** A running primary keeps its state, and so does a record of unreplicated writes: peers must still learn of those. */
+    private MirrorState withBacking(MirrorState state, Side side, Volume volume, Call call) throws HostException {
+        Optional<String> fault =
+                side.record().flatMap(record -> guard(side, volume).fault(call));
+        if (fault.isEmpty()) {
+            return state;
+        }
+        return state.role() == Role.PRIMARY || state.sync() == Sync.SOLO
+                ? state.explainedToo(fault.get())
+                : side.needRecord().state(state.role(), Sync.FAILED, 0, fault.get());
     }
 
     private MirrorState withKept(MirrorState state, Side side, Volume volume) {
@@ -151,16 +166,65 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     @Override
     public void create(String group, Volume volume, Call call) throws HostException {
         with(group, volume.name(), side -> {
-            Backing backing = backing(group, volume);
-            if (side.record().isEmpty()) {
-                if (volume.fileSystem() == Volume.FileSystem.ZFS) {
-                    zfs.refuseTaken(volume.pool(group), "", call);
-                }
-                backing.check();
-                side.save(MirrorRecord.fresh(group, volume));
+            if (side.record().isEmpty() && volume.hasPool()) {
+                zfs.refuseTaken(volume.pool(group), "", call);
             }
-            backing.make();
+            Optional<Lack> fuse = fuseLack(volume.hasPool());
+            if (fuse.isPresent()) {
+                throw new HostException("this appliance lacks " + fuse.get().what() + ": "
+                        + fuse.get().mend());
+            }
+            new Provisioning(this, side, volume).create(call);
         });
+    }
+
+    @Override
+    public void checkBacking(String group, Volume volume, boolean wipe, Call call) throws HostException {
+        with(group, volume.name(), side -> new Provisioning(this, side, volume).check(wipe, call));
+    }
+
+    @Override
+    public void verifyBacking(String group, Volume volume, Call call) throws HostException {
+        with(group, volume.name(), side -> guard(side, volume).verify(call));
+    }
+
+    @Override
+    public void wipeBacking(String group, Volume volume, Call call) throws HostException {
+        with(group, volume.name(), side -> new Provisioning(this, side, volume).wipe(call));
+    }
+
+    @Override
+    public void checkRecoverable(String group, Volume volume, Call call) throws HostException {
+        with(group, volume.name(), side -> new Provisioning(this, side, volume).checkRecoverable(call));
+    }
+
+    @Override
+    public void recover(String group, Volume volume, Call call) throws HostException {
+        with(group, volume.name(), side -> new Provisioning(this, side, volume).recover(call));
+    }
+
+    @Override
+    public List<Reason> findings(String group, Volume volume, Call call) {
+        return fuseLack(true)
+                .filter(lack -> volume.hasPool())
+                .map(lack -> new Reason(
+                        "ADAPTER-LACKS", Reason.Weight.BLOCKS, appliance + " lacks " + lack.what(), lack.mend()))
+                .stream()
+                .toList();
+    }
+
+    /** A pool always needs QEMU's FUSE export. Other volumes need it unless the kernel's NBD client serves them. */
+    Optional<Lack> fuseLack(boolean pool) {
+        return fuse.lack()
+                .filter(lack -> pool || !network.kernelNbd() || !nbdLacks().isEmpty());
+    }
+
+    BackingGuard guard(Side side, Volume volume) {
+        return new BackingGuard(
+                exec,
+                side,
+                backing(side.group, volume),
+                records().resolve(side.group).resolve(side.name + ".identity"));
     }
 
     @Override
@@ -176,6 +240,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
             } else {
                 FileSystems.make(exec, side.front.disk(), volume.fileSystem(), point, call);
             }
+            guard(side, volume).record(call);
         });
     }
 
@@ -190,11 +255,16 @@ public final class QemuMirror implements Mirror, AutoCloseable {
                 throw new HostException("volume " + volume.name() + " of group " + group
                         + " is primary here: release it first (sfo group destroy " + group + ")");
             }
+            BackingGuard guard = guard(side, volume);
+            boolean ours = guard.fault(call).isEmpty();
             side.front.end(call);
             side.coreDaemon.end(call);
             instant().mend(side);
-            backing(group, volume).remove();
+            if (ours) {
+                backing(group, volume).remove();
+            }
             side.forget();
+            guard.forget();
             try {
                 side.clear();
             } catch (IOException e) {
@@ -218,7 +288,10 @@ public final class QemuMirror implements Mirror, AutoCloseable {
 
     @Override
     public void targetSynced(String group, Volume volume, Claim claim, String link, Call call) throws HostException {
-        with(group, volume.name(), side -> Secondary.synced(side, claim, link, call));
+        with(group, volume.name(), side -> {
+            Secondary.synced(side, claim, link, call);
+            guard(side, volume).record(call);
+        });
     }
 
     @Override
@@ -247,6 +320,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     public void distrust(String group, Volume volume, Call call) throws HostException {
         with(group, volume.name(), side -> {
             if (side.needRecord().role() == Role.PRIMARY && side.coreDaemon.running()) {
+                Primary.stopWaiting(side, call);
                 for (String bitmap : side.core.bitmaps(call).keySet()) {
                     side.core.dropBitmap(bitmap, call);
                 }

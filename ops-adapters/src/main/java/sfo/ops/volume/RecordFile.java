@@ -69,7 +69,7 @@ final class RecordFile {
 
     MirrorRecord need() throws HostException {
         return record().orElseThrow(() -> new HostException("volume " + volume + " of group " + group
-                + " was never created on this appliance; run: sfo cdp create " + group + " " + volume));
+                + " was never created on this appliance; on the active appliance, run: sfo status " + group));
     }
 
     /** Durable when this returns; only then may what it says be brought about. */

@@ -37,6 +37,7 @@ final class Secondary {
                     + before.claim().tag() + ": it takes no writes of another primary; release it first");
         }
         Claims.refuseStale(before, claim);
+        mirror.guard(side, volume).verify(call);
         side.examine(call);
         before = side.needRecord();
         if (!equal && takes(side, before, claim)) {
@@ -49,7 +50,7 @@ final class Secondary {
             return before.target().orElseThrow();
         }
         if (!equal && hasWritesOfItsOwn(before)) {
-            keep(mirror, side, before, call);
+            keep(mirror, side, before.of(volume), call);
         }
         boolean waits = !equal && mayWait(before, volume, claim);
         String session = waits ? before.session() : QemuMirror.newSession();
@@ -94,8 +95,12 @@ final class Secondary {
         }
     }
 
+    /** An asynchronous primary is always ahead of its replica, unless its mirror ended in order. */
     private static boolean hasWritesOfItsOwn(MirrorRecord record) {
-        return record.role() != Role.SECONDARY && (record.sync() == Sync.SOLO || record.sync() == Sync.SYNCING);
+        boolean ahead = record.volume().mirrorsAsynchronously()
+                && (record.role() == Role.PRIMARY || record.sync() == Sync.LOST);
+        return record.role() != Role.SECONDARY
+                && (ahead || record.sync() == Sync.SOLO || record.sync() == Sync.SYNCING);
     }
 
     /** Returns when the other primary may overwrite it. */

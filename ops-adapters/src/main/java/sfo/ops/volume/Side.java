@@ -45,6 +45,7 @@ final class Side {
     final Frozen frozen;
     final Core core;
     final Jobs jobs;
+    final StallWatch stalls = new StallWatch();
     /** The bitmap of a primary whose mirror ended in order: empty for as long as both sides stay equal. */
     static final String ORDERLY = "since-orderly-end";
 
@@ -90,7 +91,16 @@ final class Side {
     }
 
     /** The mirror's connection: a socket of the core daemon. */
-    private record Link(long pid, int fd) {}
+    private record Link(long pid, Native.Tcp tcp) {
+        String socket() {
+            try {
+                return Files.readSymbolicLink(Path.of("/proc/" + pid + "/fd/" + tcp.fd()))
+                        .toString();
+            } catch (IOException closedMeanwhile) {
+                return "";
+            }
+        }
+    }
 
     private static boolean isNews(JsonNode event) {
         return event.isMissingNode() || event.path("event").asText().startsWith("BLOCK_JOB_");
@@ -148,8 +158,14 @@ final class Side {
             return false;
         }
         try {
-            Optional<Duration> silence =
-                    Native.boundSilence(link.pid(), link.fd(), SILENCE).flatMap(Native.Tcp::silence);
+            Optional<Native.Tcp> tcp =
+                    Native.boundSilence(link.pid(), link.tcp().fd(), SILENCE);
+            boolean sending = tcp.filter(socket -> socket.sinceSent().compareTo(SILENCE) < 0)
+                    .isPresent();
+            if (needRecord().role() == Role.PRIMARY && (sending || stalls.isWaiting())) {
+                return false; // Only a full examination detects a stall.
+            }
+            Optional<Duration> silence = tcp.flatMap(Native.Tcp::silence);
             if (silence.isPresent()) {
                 alive(Instant.now().minus(silence.get()));
             }
@@ -177,8 +193,32 @@ final class Side {
         if (now.role() == Role.SECONDARY) {
             examineSecondary(now, hears(silence), call);
         } else if (now.role() == Role.PRIMARY && coreDaemon.running()) {
-            examinePrimary(now, silence.isPresent(), call);
+            boolean blocked = handleStall(now, call);
+            examinePrimary(now, silence.isPresent() && !blocked, call);
         }
+    }
+
+    /**
+     * Cuts the link to a stalled replica. It then times out like any other broken link, so the replica records the loss
+     * before a write is acknowledged without it.
+     *
+     * @return whether writes go on waiting instead, by the policy BLOCK
+     */
+    private boolean handleStall(MirrorRecord now, Call call) throws HostException {
+        if (link == null || now.target().isEmpty()) {
+            return false;
+        }
+        boolean waiting =
+                link.tcp().unanswered() || (!now.volume().mirrorsAsynchronously() && jobs.hasPendingWrites(call));
+        if (!stalls.sample(link.socket(), link.tcp().transferred(), waiting, System.nanoTime())) {
+            return false;
+        }
+        if (now.volume().onLinkLoss() == Volume.LinkLoss.BLOCK
+                && (now.sync() == Sync.REPLICATING || now.sync() == Sync.BLOCKED)) {
+            return true;
+        }
+        sides.instant().cut(this, now.target().get());
+        return false;
     }
 
     private void examineSecondary(MirrorRecord now, boolean connected, Call call) throws HostException {
@@ -273,7 +313,7 @@ final class Side {
                 Duration silence = socket.silence().orElse(null);
                 if (silence != null && (least == null || silence.compareTo(least) < 0)) {
                     least = silence;
-                    link = new Link(pid.getAsLong(), socket.fd());
+                    link = new Link(pid.getAsLong(), socket);
                 }
             }
             return Optional.ofNullable(least);
@@ -342,6 +382,9 @@ final class Side {
     /** What last went wrong with it, or what is being done about that, for people. */
     String detail() {
         String progress = resync == null ? "" : resync.progress();
+        if (detail.isEmpty() && progress.isEmpty() && stalls.stalledRecently(System.nanoTime())) {
+            return "the replica recently stopped completing writes; check its disk and the path MTU";
+        }
         return !detail.isEmpty() ? detail : !progress.isEmpty() ? progress : broke;
     }
 

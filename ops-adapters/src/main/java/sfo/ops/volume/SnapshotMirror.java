@@ -157,7 +157,7 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
         SnapshotSide side = side(group, volume.name());
         synchronized (side) {
             if (side.file.record().isEmpty()) {
-                return MirrorRecord.fresh(group, volume).state(Role.IDLE, Sync.NEW, 0, "not created here");
+                return Unrecorded.state(group, volume);
             }
             side.examine(patience());
             return side.state(of(group, volume), patience(), call);
@@ -192,6 +192,31 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
         create(group, volume, true, call);
     }
 
+    @Override
+    public void checkRecoverable(String group, Volume volume, Call call) throws HostException {
+        Replicated here = of(group, volume);
+        String missing = here.look(call).missing();
+        if (!missing.isEmpty()) {
+            throw new HostException("volume " + volume.name() + ": " + missing);
+        }
+        here.requireOwn(call);
+    }
+
+    @Override
+    public void recover(String group, Volume volume, Call call) throws HostException {
+        SnapshotSide side = side(group, volume.name());
+        synchronized (side) {
+            checkRecoverable(group, volume, call);
+            if (side.file.record().isEmpty()) {
+                MirrorRecord fresh = MirrorRecord.fresh(group, volume);
+                side.file.save(
+                        of(group, volume).exists(call)
+                                ? fresh.in(Sync.SOLO, fresh.since())
+                                : fresh.as(Role.SECONDARY, Sync.LOST, fresh.since()));
+            }
+        }
+    }
+
     private void create(String group, Volume volume, boolean adopts, Call call) throws HostException {
         SnapshotSide side = side(group, volume.name());
         synchronized (side) {
@@ -207,7 +232,11 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
             if (record.isEmpty() || refused.isPresent()) {
                 refuseShared(group, volume);
             }
-            if (record.isEmpty() || elsewhere.isPresent() || (refused.isPresent() && here.isTaken(call))) {
+            // A standby whose pool was replaced starts again with an empty replica.
+            boolean lost =
+                    record.filter(known -> !SnapshotSide.isPrimary(known)).isPresent()
+                            && !here.look(call).missing().isEmpty();
+            if (record.isEmpty() || elsewhere.isPresent() || lost || (refused.isPresent() && here.isTaken(call))) {
                 if (!adopts || !here.adopt(call)) {
                     here.prepare(call);
                 }

@@ -1,9 +1,7 @@
 package sfo.ops.volume;
 
-import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
@@ -18,16 +16,7 @@ final class States {
     static MirrorState of(Side side, Volume volume, String trouble, Call call) throws HostException {
         MirrorRecord record = side.record().orElse(null);
         if (record == null) {
-            return new MirrorState(
-                    side.group,
-                    volume.name(),
-                    Role.IDLE,
-                    Claim.NONE,
-                    Sync.NEW,
-                    Optional.empty(),
-                    0,
-                    "",
-                    "not created here");
+            return Unrecorded.state(side.group, volume);
         }
         if (record.role() == Role.PRIMARY) {
             return primary(side, record, trouble, call);

@@ -23,6 +23,7 @@ public final class Requests {
      * @param plan the hash that the plan must have, if given
      * @param override the written reason to go on against the dossier, the majority or a fence device, if given
      * @param fence whether it is to be switched off though it shows life
+     * @param skip the resources to leave offline; see {@link sfo.protocol.model.ResourceNames}
      */
     public record Failover(
             String group,
@@ -32,7 +33,20 @@ public final class Requests {
             Optional<String> override,
             boolean acceptLoss,
             boolean dryRun,
-            boolean fence) {
+            boolean fence,
+            List<String> skip) {
+        public Failover(
+                String group,
+                Optional<String> from,
+                Optional<Mac> mac,
+                Optional<String> plan,
+                Optional<String> override,
+                boolean acceptLoss,
+                boolean dryRun,
+                boolean fence) {
+            this(group, from, mac, plan, override, acceptLoss, dryRun, fence, List.of());
+        }
+
         public Failover(
                 String group,
                 Optional<String> from,
@@ -62,6 +76,7 @@ public final class Requests {
      * @param nics by slot, the new one's; where none is named, it is that of the member that it replaces, else of the home
      * @param backing by volume, what is below the new one's replica; a file of its own where none is named
      * @param override why those who are not heard need not know; see {@code sfo failover}
+     * @param wipe whether existing data on a new backing may be erased
      */
     public record MembersChange(
             String group,
@@ -69,7 +84,23 @@ public final class Requests {
             Optional<String> in,
             Map<String, Nic> nics,
             Map<String, String> backing,
-            Optional<String> override) {}
+            Optional<String> override,
+            boolean wipe) {
+        public MembersChange(
+                String group,
+                Optional<String> out,
+                Optional<String> in,
+                Map<String, Nic> nics,
+                Map<String, String> backing,
+                Optional<String> override) {
+            this(group, out, in, nics, backing, override, false);
+        }
+
+        /** Whether a member is rebuilt under its own name. */
+        public boolean rebuilds() {
+            return in.isPresent() && in.equals(out);
+        }
+    }
 
     /** A share to add; the agent gives it its id. */
     public record NewShare(
@@ -178,8 +209,13 @@ public final class Requests {
      * Volumes to add in one change: all of them or, if one can't be made, none.
      *
      * @param pattern that found them, which the group remembers; see {@link sfo.protocol.model.GroupDefinition#patterns}
+     * @param wipe whether existing data on their backings may be erased
      */
-    public record NewVolumes(String group, List<NewVolume> volumes, Optional<String> pattern) {}
+    public record NewVolumes(String group, List<NewVolume> volumes, Optional<String> pattern, boolean wipe) {
+        public NewVolumes(String group, List<NewVolume> volumes, Optional<String> pattern) {
+            this(group, volumes, pattern, false);
+        }
+    }
 
     public enum VolumeVerb {
         ENABLE,

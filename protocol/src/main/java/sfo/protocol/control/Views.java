@@ -162,6 +162,7 @@ public final class Views {
      * @param peers the appliances that its settings name; empty from older agents
      * @param storage what its disks have, if that was asked for; empty from older agents
      * @param features the names of the {@link Feature}s that its agent supports
+     * @param findings its problems with the group that was asked about
      */
     public record SurveyView(
             String appliance,
@@ -170,11 +171,25 @@ public final class Views {
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean witness,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> peers,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<StorageView> storage,
-            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> features) {
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> features,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Reason> findings) {
         public SurveyView {
+            findings = Objects.requireNonNullElse(findings, List.of());
             features = Objects.requireNonNullElse(features, List.of());
             peers = Objects.requireNonNullElse(peers, List.of());
             storage = Objects.requireNonNullElse(storage, List.of());
+        }
+
+        /** A survey without findings. */
+        public SurveyView(
+                String appliance,
+                List<NicView> nics,
+                List<PluginView> plugins,
+                boolean witness,
+                List<String> peers,
+                List<StorageView> storage,
+                List<String> features) {
+            this(appliance, nics, plugins, witness, peers, storage, features, List.of());
         }
 
         /** The survey of an agent that lists no features. */
@@ -199,7 +214,11 @@ public final class Views {
         }
 
         public SurveyView with(List<StorageView> found) {
-            return new SurveyView(appliance, nics, plugins, witness, peers, found, features);
+            return new SurveyView(appliance, nics, plugins, witness, peers, found, features, findings);
+        }
+
+        public SurveyView withFindings(List<Reason> found) {
+            return new SurveyView(appliance, nics, plugins, witness, peers, storage, features, found);
         }
 
         /** Of one that could serve. */
@@ -245,8 +264,27 @@ public final class Views {
     /** @param unknown of each kind that could not be looked at, why */
     public record DiscoveryView(List<TravelView> found, List<String> unknown) {}
 
-    /** @param use {@code free}, or why the NIC can't be a spare one */
-    public record NicView(String device, String mac, boolean carrier, List<String> addresses, String use) {}
+    /**
+     * @param use {@code free}, or why the NIC can't be a spare one
+     * @param mtu 0 if unknown
+     * @param portOf the bridge or bond that takes all frames of this NIC; empty if there is none
+     */
+    public record NicView(
+            String device,
+            String mac,
+            boolean carrier,
+            List<String> addresses,
+            String use,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) int mtu,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) String portOf) {
+        public NicView {
+            portOf = Objects.requireNonNullElse(portOf, "");
+        }
+
+        public NicView(String device, String mac, boolean carrier, List<String> addresses, String use) {
+            this(device, mac, carrier, addresses, use, 0, "");
+        }
+    }
 
     /** An adapter: what it makes, the version found, what it lacks here (with how to get it). */
     public record PluginView(String name, String family, String version, boolean usable, List<String> lacks) {

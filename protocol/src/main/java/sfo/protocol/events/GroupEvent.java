@@ -3,6 +3,7 @@ package sfo.protocol.events;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
@@ -26,6 +27,7 @@ import sfo.protocol.model.GroupDefinition;
     @JsonSubTypes.Type(value = GroupEvent.Overridden.class, name = "overridden"),
     @JsonSubTypes.Type(value = GroupEvent.OverrideSeen.class, name = "override-seen"),
     @JsonSubTypes.Type(value = GroupEvent.MirrorWanted.class, name = "mirror-wanted"),
+    @JsonSubTypes.Type(value = GroupEvent.Skipped.class, name = "resources-skipped"),
     @JsonSubTypes.Type(value = GroupEvent.Destroyed.class, name = "group-destroyed")
 })
 public sealed interface GroupEvent extends StoredEvent {
@@ -75,6 +77,9 @@ public sealed interface GroupEvent extends StoredEvent {
 
     /** Whether a volume is to be mirrored while this appliance serves it. */
     record MirrorWanted(long ordinal, String volume, boolean wanted, Instant at) implements GroupEvent {}
+
+    /** The resources that an operator wants left offline while this appliance is active. Replaces any earlier list. */
+    record Skipped(long ordinal, List<String> resources, Instant at) implements GroupEvent {}
 
     record Destroyed(long ordinal, Instant at) implements GroupEvent {}
 }

@@ -3,6 +3,7 @@ package sfo.protocol.model;
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonValue;
+import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.regex.Pattern;
@@ -74,6 +75,17 @@ public record Cidr(InetAddress address, int prefix) {
             }
         }
         throw new Invalid("address", text, "a prefix from 1 to " + bits);
+    }
+
+    /** Whether every address of the other network is in this one. */
+    public boolean contains(Cidr other) {
+        int hostBits = 8 * address.getAddress().length - prefix;
+        return isV6() == other.isV6()
+                && prefix <= other.prefix
+                && new BigInteger(1, address.getAddress())
+                                .xor(new BigInteger(1, other.address.getAddress()))
+                                .bitLength()
+                        <= hostBits;
     }
 
     @JsonIgnore

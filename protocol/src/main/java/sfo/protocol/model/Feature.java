@@ -9,7 +9,11 @@ import java.util.stream.Stream;
  */
 public enum Feature {
     /** The agent takes over a group even if tools that the group does not use are missing. */
-    PER_RESOURCE_PREREQUISITES;
+    PER_RESOURCE_PREREQUISITES,
+    /** The agent checks a backing for existing data, and understands {@code PrepareReplica}. */
+    BACKING_CHECKS,
+    /** The agent accepts {@link ShareOptions#ADDED_AFTER_FIRST_RELEASE}. */
+    RESTRICTING_SHARE_OPTIONS;
 
     /** The names of all features of this build. */
     public static List<String> supported() {

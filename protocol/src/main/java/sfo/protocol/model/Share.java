@@ -36,4 +36,9 @@ public record Share(
             throw new Invalid("id", id, "1 to 65535");
         }
     }
+
+    /** The shared directory, relative to the volume's root. */
+    public String directory() {
+        return path.isEmpty() ? "data" : path;
+    }
 }

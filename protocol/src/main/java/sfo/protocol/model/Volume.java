@@ -146,6 +146,11 @@ public record Volume(
         return subvolume().isPresent() || dataset().isPresent();
     }
 
+    /** Whether the built-in mirror copies it in the background, so that the replica is not crash-consistent. */
+    public boolean mirrorsAsynchronously() {
+        return mode == Mode.ASYNCHRONOUS && common().isEmpty();
+    }
+
     /** The backing that every member has alike; empty where each has one of its own. */
     public Optional<String> common() {
         return drbd().map(DRBD::concat)

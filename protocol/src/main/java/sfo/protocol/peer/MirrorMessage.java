@@ -39,6 +39,20 @@ public sealed interface MirrorMessage extends PeerMessage {
     /** Asks for (or answers with) the creation of a replica's backing. */
     record CreateReplica(String from, String group, Volume volume) implements MirrorMessage {}
 
+    /** Asks for work on a replica's backing, before or after its creation. {@link ReplicaCreated} is the answer. */
+    record PrepareReplica(String from, String group, Volume volume, Action action) implements MirrorMessage {
+        public enum Action {
+            /** Verify that the backing is unused and empty. */
+            CHECK,
+            /** Verify that the backing is unused. */
+            CHECK_FOR_WIPE,
+            /** Erase the signatures of existing data. */
+            WIPE,
+            /** Remove the replica if it has never held data. */
+            DISCARD
+        }
+    }
+
     record ReplicaCreated(String from, String group, String volume, Optional<String> refused)
             implements MirrorMessage {}
 

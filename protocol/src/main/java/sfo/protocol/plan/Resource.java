@@ -27,6 +27,7 @@ import sfo.protocol.model.Volume;
 @JsonSubTypes({
     @JsonSubTypes.Type(value = Resource.PrimaryVolume.class, name = "primary-volume"),
     @JsonSubTypes.Type(value = Resource.MirroredVolume.class, name = "mirrored-volume"),
+    @JsonSubTypes.Type(value = Resource.CheckedFileSystem.class, name = "checked-file-system"),
     @JsonSubTypes.Type(value = Resource.MountedVolume.class, name = "mounted-volume"),
     @JsonSubTypes.Type(value = Resource.ImportedPool.class, name = "imported-pool"),
     @JsonSubTypes.Type(value = Resource.GroupHost.class, name = "group-host"),
@@ -91,6 +92,19 @@ public sealed interface Resource {
         @Override
         public String title() {
             return "mirror of " + volume.name() + " to " + target.host();
+        }
+    }
+
+    /** The file system of a promoted replica has been checked and, if necessary, repaired. Repairs are not reverted. */
+    record CheckedFileSystem(String group, Volume volume) implements Resource {
+        @Override
+        public boolean isProof() {
+            return true;
+        }
+
+        @Override
+        public String title() {
+            return "check the file system of " + volume.name();
         }
     }
 

@@ -72,7 +72,8 @@ class GoldenTest {
                 .contains(Arrays.stream(BackupMessage.class.getPermittedSubclasses())
                         .filter(c -> !c.equals(BackupMessage.Copy.class))
                         .toArray(Class<?>[]::new));
-        assertThat(Stored.plan().steps().stream().map(Step::resource).map(Object::getClass))
+        assertThat(Stream.concat(Stored.plan().steps().stream().map(Step::resource), Stored.laterResources().stream())
+                        .map(Object::getClass))
                 .contains(Resource.class.getPermittedSubclasses());
     }
 
@@ -101,7 +102,7 @@ class GoldenTest {
     static Stream<Object[]> all() {
         Stream<Object[]> first = Stream.concat(
                         Stream.concat(Stored.events().stream(), Stored.messages().stream()),
-                        Stream.of(Stored.hello(), Stored.plan()))
+                        Stream.concat(Stream.of(Stored.hello(), Stored.plan()), Stored.laterResources().stream()))
                 .map(value -> new Object[] {name(value.getClass()), value});
         return Stream.concat(first, Stored.later().entrySet().stream().map(e ->
                 new Object[] {e.getKey(), e.getValue()}));

@@ -148,6 +148,7 @@ public final class Stored {
                 new GroupEvent.Overridden(9, "its plug is in my hand", AT),
                 new GroupEvent.OverrideSeen(10, "resolved by root", AT),
                 new GroupEvent.MirrorWanted(9, "tank", false, AT),
+                new GroupEvent.Skipped(9, List.of("smb:docs"), AT),
                 new GroupEvent.Destroyed(10, AT),
                 new SagaEvent.Opened(
                         1,
@@ -213,6 +214,7 @@ public final class Stored {
                 new MirrorMessage.CreateReplica("a", "files", VOLUME),
                 new MirrorMessage.ReplicaCreated("b", "files", "tank", Optional.of("no space")),
                 new MirrorMessage.DestroyReplica("a", "files", VOLUME),
+                new MirrorMessage.PrepareReplica("a", "files", VOLUME, MirrorMessage.PrepareReplica.Action.CHECK),
                 new MirrorMessage.AskSums("a", "files", VOLUME, "q1", 32, 16),
                 new MirrorMessage.Sums("b", "files", "q1", List.of(907_060_870L, 0L), Optional.empty()),
                 new SurveyMessage.AskSurvey("a", "s1", false),
@@ -335,5 +337,10 @@ public final class Stored {
             steps.add(new Step("step-" + i, phase, resources.get(i), after, 10_000, i != 3));
         }
         return new Plan("files", "b", "a", steps);
+    }
+
+    /** Resources that the stored sample plan does not contain. */
+    static List<Resource> laterResources() {
+        return List.of(new Resource.CheckedFileSystem("files", VOLUME));
     }
 }

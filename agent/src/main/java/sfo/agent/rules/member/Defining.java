@@ -220,7 +220,7 @@ final class Defining {
     // --- change, destroy
 
     static void change(Turn t, Wish.Change c) {
-        if (!t.holds()) {
+        if (!t.holds() && !OfflineChange.isPossible(t)) {
             t.finish(MemberRules.wrongAppliance(t, "change"));
             return;
         }
@@ -240,7 +240,9 @@ final class Defining {
             return;
         }
         boolean same = changed.equals(t.definition().above(t.definition().version()));
-        if (same && ChangingTerms.areTermsOf(c, t.definition())) {
+        if (!t.holds()) {
+            OfflineChange.make(t, changed);
+        } else if (same && ChangingTerms.areTermsOf(c, t.definition())) {
             ChangingTerms.settle(t); // it is on its way
         } else if (changed.agreed().equals(t.definition().agreed())) {
             adjust(t, changed);

@@ -163,7 +163,16 @@ final class FailingOver {
         // what is looked at ahead would be old by the end of a fence agent
         if (!f.request().dryRun() && !Fencing.isDue(t, from)) {
             Claim next = t.nextClaim(t.me.self());
-            t.prepare(t.plan(t.definition(), from, next, List.of(), f.request().mac()), next, PROOF_ASKS);
+            t.prepare(
+                    t.plan(
+                            t.definition(),
+                            from,
+                            next,
+                            List.of(),
+                            f.request().mac(),
+                            f.request().skip()),
+                    next,
+                    PROOF_ASKS);
         }
     }
 
@@ -212,7 +221,7 @@ final class FailingOver {
         List<Reason> reasons = Fencing.against(t, f, a.from(), found);
         List<Reason> refusing = UndoRules.refusing(reasons, request.override(), request.acceptLoss());
         Claim claim = t.nextClaim(t.me.self(), Optional.of(a.group()));
-        Plan plan = t.plan(a.group(), a.from(), claim, List.of(), request.mac());
+        Plan plan = t.plan(a.group(), a.from(), claim, List.of(), request.mac(), request.skip());
         if (!refusing.isEmpty()) {
             t.show(
                     "prove",
@@ -462,6 +471,7 @@ final class FailingOver {
                 "failover from " + a.from()
                         + override.map(o -> ", override: " + o).orElse(""));
         override.ifPresent(o -> t.store(n -> new GroupEvent.Overridden(n, o, t.now.wall())));
+        t.skip(f.request().skip());
         Requests.Operator by = override.map(
                         o -> new Requests.Operator(f.by().uid(), f.by().user(), f.by().reason() + " override: " + o))
                 .orElse(f.by());

@@ -154,7 +154,7 @@ public final class MemberRules {
     }
 
     private static void wanted(Turn t, String wish, Wish what) {
-        if (!t.exists() && !(what instanceof Wish.Create)) {
+        if (!t.exists() && !(what instanceof Wish.Create) && !(what instanceof Wish.Restore)) {
             t.reply(wish, Answer.of(ExitCode.USAGE, "no group \"" + t.me.group() + "\" is known on " + t.me.self()));
         } else if (t.exists() && !t.mayServe() && !(what instanceof Wish.Resolve)) {
             t.reply(wish, onlyVotes(t, what.word()));
@@ -195,8 +195,10 @@ public final class MemberRules {
             FailingOver.begin(t, wish, f);
         } else if (what instanceof Wish.Undo u) {
             Undoing.begin(t, wish, u);
-        } else if (what instanceof Wish.Resume) {
-            Resuming.begin(t, wish);
+        } else if (what instanceof Wish.Resume r) {
+            Resuming.begin(t, wish, r);
+        } else if (what instanceof Wish.Restore r) {
+            Resuming.restore(t, r);
         }
     }
 

@@ -83,8 +83,22 @@ final class Resuming {
 
     // --- by an operator
 
-    static void begin(Turn t, String wish) {
-        if (t.holds() && !t.broken.isEmpty()) {
+    static void restore(Turn t, Wish.Restore r) {
+        if (t.exists()) {
+            t.finish(Answer.refused(
+                    "a peer has just supplied group " + t.me.group() + "; see: sfo status " + t.me.group(), List.of()));
+            return;
+        }
+        long generation = Math.max(
+                r.generation() + 1,
+                t.nextClaim(t.me.self(), Optional.of(r.definition())).generation());
+        t.store(n -> new GroupEvent.Defined(n, r.definition().under(generation), t.now.wall()));
+        t.claimMade(new Claim(generation, t.me.self(), t.freshId()), "restored by " + r.by().user());
+        t.carriedOutBy(resumed(t, r.by()));
+    }
+
+    static void begin(Turn t, String wish, Wish.Resume r) {
+        if (t.holds() && (!t.broken.isEmpty() || !r.skip().equals(t.state().skipped()))) {
             Serving.takeDown(t);
         } else if (t.holds()) {
             t.finish(Answer.refused("group " + t.me.group() + " is served by " + t.me.self() + " already", List.of()));
@@ -115,6 +129,7 @@ final class Resuming {
                 // on the operator's word, not on that of a voter; and above all that it may have forgotten
                 t.claimMade(t.nextClaim(t.me.self()), "resumed by " + r.by().user());
             }
+            t.skip(r.skip());
             t.carriedOutBy(resumed(t, r.by()));
         }
     }

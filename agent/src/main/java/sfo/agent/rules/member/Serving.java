@@ -63,6 +63,7 @@ final class Serving {
                 .map(Wish.Resume.class::cast);
         wish.ifPresent(resume -> {
             t.broken = List.of();
+            t.skip(resume.skip());
             t.stage(new Operation.Stage.Begun());
             t.carriedOutBy(Resuming.resumed(t, resume.by()));
         });

@@ -194,12 +194,30 @@ final class Turn {
     }
 
     Plan plan(GroupDefinition definition, String from, Claim claim, List<Target> targets, Optional<Mac> mac) {
+        return plan(definition, from, claim, targets, mac, state.skipped());
+    }
+
+    /** Stores which resources stay offline, if that differs from before. */
+    void skip(List<String> resources) {
+        if (!resources.equals(state.skipped())) {
+            store(n -> new GroupEvent.Skipped(n, resources, now.wall()));
+        }
+    }
+
+    Plan plan(
+            GroupDefinition definition,
+            String from,
+            Claim claim,
+            List<Target> targets,
+            Optional<Mac> mac,
+            List<String> skipped) {
         Map<String, String> mounts = new HashMap<>();
         for (Volume volume : definition.volumes()) {
             mounts.put(volume.name(), me.mounts().of(me.group(), volume.name()));
         }
         List<String> connections = clients.getOrDefault(from, List.of());
-        return Planner.plan(new Planner.Input(definition, me.self(), from, claim, mounts, targets, connections, mac));
+        return Planner.plan(
+                new Planner.Input(definition, me.self(), from, claim, mounts, targets, connections, mac), skipped);
     }
 
     // --- what follows

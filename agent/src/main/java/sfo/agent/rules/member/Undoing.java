@@ -2,6 +2,7 @@ package sfo.agent.rules.member;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import sfo.agent.rules.SagaInput;
@@ -36,6 +37,12 @@ final class Undoing {
             return;
         }
         List<Reason> reasons = against(t, home, u);
+        if (reasons.isEmpty() && u.request().dryRun()) {
+            reasons = UndoRules.idleMirrors(
+                    t.mirrors,
+                    Objects.requireNonNull(t.beats.get(home)).mirrors(),
+                    t.state().unmirrored());
+        }
         if (!reasons.isEmpty()) {
             t.finish(servesOn(t, reasons));
         } else if (u.request().dryRun()) {

@@ -1,5 +1,6 @@
 package sfo.agent.rules.member;
 
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -33,7 +34,15 @@ public sealed interface Wish {
 
     record Undo(Requests.Undo request, Operator by) implements Wish {}
 
-    record Resume(Operator by) implements Wish {}
+    /** @param skip the resources to leave offline */
+    record Resume(Operator by, List<String> skip) implements Wish {
+        public Resume(Operator by) {
+            this(by, List.of());
+        }
+    }
+
+    /** Serves a group from a config backup, under a claim above {@code generation}, the highest found on its volumes. */
+    record Restore(GroupDefinition definition, long generation, Operator by) implements Wish {}
 
     record Resolve(Operator by) implements Wish {}
 

@@ -1,0 +1,142 @@
+package sfo.agent.group;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import sfo.agent.rules.CheckVerdict;
+import sfo.agent.rules.GroupRules.Standing;
+import sfo.agent.rules.GroupViews;
+import sfo.agent.rules.HostRules;
+import sfo.agent.rules.SkipRules;
+import sfo.agent.rules.SurveyRules;
+import sfo.agent.rules.UndoRules;
+import sfo.ops.api.Call;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
+
+/** Adds to the answers of the group's actor what only a look at the hosts can tell. */
+final class HealthChecks {
+    private static final Duration LIMIT = Duration.ofSeconds(2);
+
+    private final GroupsPart part;
+    private final AgentOperations operations;
+
+    /** At most one probe for each group, so that a hung volume blocks only one thread. */
+    private final Map<String, CompletableFuture<List<Reason>>> probes = new ConcurrentHashMap<>();
+
+    HealthChecks(GroupsPart part, AgentOperations operations) {
+        this.part = part;
+        this.operations = operations;
+    }
+
+    /** What clients cannot use of a group that is served here. */
+    CompletableFuture<List<Reason>> unusable(GroupViews.Known known) {
+        if (known.standing() != Standing.HOLDS || known.state().openOperation().isPresent()) {
+            return completedFuture(List.of());
+        }
+        List<String> skipped = known.state().skipped();
+        GroupDefinition group = SkipRules.without(known.state().definition().orElseThrow(), skipped);
+        return probes.compute(
+                        group.name(),
+                        (name, running) -> running != null && !running.isDone()
+                                ? running
+                                : part.runner()
+                                        .blocking(() -> part.host().unusable(group, Call.within(LIMIT)))
+                                        .toCompletableFuture())
+                .exceptionally(e -> incomplete(MemberOperations.why(e)))
+                .completeOnTimeout(
+                        incomplete("its volumes did not respond in time"), LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                .thenApply(found -> Stream.concat(found.stream(), SkipRules.reasons(group.name(), skipped).stream())
+                        .toList());
+    }
+
+    private List<Reason> incomplete(String why) {
+        return List.of(HostRules.incomplete(operations.self(), why));
+    }
+
+    /** Adds the resources that were left offline to the answer of a command that succeeded. */
+    CompletionStage<Answer> withOffline(String group, Answer answer) {
+        if (answer.exit() != ExitCode.DONE) {
+            return completedFuture(answer);
+        }
+        return operations
+                .snapshot(group)
+                .thenCompose(this::unusable)
+                .exceptionally(e -> incomplete(MemberOperations.why(e)))
+                .thenApply(found ->
+                        found.stream().noneMatch(reason -> reason.code().equals(GroupViews.OFFLINE))
+                                ? answer.besides(found)
+                                : new Answer(
+                                                answer.exit(),
+                                                answer.text() + "; DEGRADED: some resources are offline",
+                                                answer.reasons(),
+                                                answer.body())
+                                        .besides(found));
+    }
+
+    /** Adds the findings of all responding members to the answer of {@code sfo check}. */
+    CompletionStage<Answer> withFindings(Answer answer) {
+        if (!(answer.body().orElse("") instanceof Views.CheckView check)) {
+            return completedFuture(answer);
+        }
+        String self = operations.self();
+        return operations.snapshot(check.group()).thenCompose(known -> {
+            GroupDefinition group = known.state().definition().orElseThrow();
+            List<String> asked = group.members().stream()
+                    .filter(member -> member.equals(self) || known.heard().contains(member))
+                    .toList();
+            return operations
+                    .survey(asked, false, Optional.of(group))
+                    .thenApply(surveys -> CheckVerdict.of(
+                            check.group(),
+                            self,
+                            known.standing() == Standing.HOLDS,
+                            SurveyRules.forCheck(known, self, check.reasons(), asked, surveys),
+                            check.dossier()));
+        });
+    }
+
+    /** What would make an undo fail after it has interrupted clients. */
+    CompletionStage<List<Reason>> undoObstacles(String name) {
+        return operations.snapshot(name).thenCompose(known -> {
+            if (known.standing() != Standing.HOLDS) {
+                return completedFuture(List.of());
+            }
+            GroupDefinition group = known.state().definition().orElseThrow();
+            return part.runner()
+                    .blocking(() -> part.host().busyMounts(group))
+                    .exceptionally(e -> incomplete(MemberOperations.why(e)))
+                    .thenCombine(
+                            obstaclesAtHome(group, known.heard()),
+                            (busy, home) ->
+                                    Stream.concat(busy.stream(), home.stream()).toList());
+        });
+    }
+
+    private CompletionStage<List<Reason>> obstaclesAtHome(GroupDefinition group, List<String> heard) {
+        if (group.home().equals(operations.self())) {
+            return completedFuture(List.of());
+        }
+        return operations
+                .survey(heard.stream().filter(group.home()::equals).toList(), false, Optional.of(group))
+                .thenCombine(
+                        operations.members(),
+                        (surveys, members) -> surveys.isEmpty()
+                                ? UndoRules.mayReturn(group.home(), Optional.empty(), group.name())
+                                : Stream.concat(
+                                                SurveyRules.forUndo(group, surveys.get(0)).stream(),
+                                                UndoRules.stillJoining(group.home(), members).stream())
+                                        .toList());
+    }
+}

@@ -1,0 +1,92 @@
+package sfo.agent.group;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import sfo.agent.rules.HostRules;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Volume;
+
+/** Collects this appliance's problems with a group, for {@code sfo check} on any member. */
+final class HostFindings {
+    /** Shorter than the time for which a survey is awaited. */
+    private static final Duration LIMIT = Duration.ofMillis(2_500);
+
+    private final Surroundings around;
+
+    HostFindings(Surroundings around) {
+        this.around = around;
+    }
+
+    /** @param served whether this appliance is the active one */
+    CompletionStage<List<Reason>> of(GroupDefinition group, boolean served) {
+        Call call = Call.within(LIMIT);
+        return Stream.<Callable<List<Reason>>>of(
+                        this::certificates,
+                        () -> around.host().probeNetwork(group, call),
+                        () -> volumes(group, call),
+                        () -> served ? around.host().unusable(group, call) : List.of())
+                .map(probe -> around.runner()
+                        .blocking(probe)
+                        .toCompletableFuture()
+                        .completeOnTimeout(incomplete("a probe timed out"), LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                        .exceptionally(e -> incomplete(MemberOperations.why(e))))
+                .reduce(
+                        completedFuture(List.of()),
+                        (all, next) -> all.thenCombine(
+                                next,
+                                (some, more) -> Stream.concat(some.stream(), more.stream())
+                                        .toList()));
+    }
+
+    private List<Reason> incomplete(String why) {
+        return List.of(HostRules.incomplete(around.self(), why));
+    }
+
+    private List<Reason> volumes(GroupDefinition group, Call call) throws HostException {
+        List<Reason> found = new ArrayList<>();
+        for (Volume volume : group.volumes()) {
+            found.addAll(around.host().mirror().findings(group.name(), volume, call));
+        }
+        return found;
+    }
+
+    private List<Reason> certificates() throws IOException, CertificateException {
+        List<Reason> found = new ArrayList<>();
+        for (Path file : List.of(
+                around.settings().tls().certificate(), around.settings().tls().authority())) {
+            try (InputStream in = Files.newInputStream(file)) {
+                for (Certificate certificate :
+                        CertificateFactory.getInstance("X.509").generateCertificates(in)) {
+                    HostRules.certificate(
+                                    around.self(),
+                                    file.toString(),
+                                    ((X509Certificate) certificate)
+                                            .getNotAfter()
+                                            .toInstant(),
+                                    Instant.now())
+                            .ifPresent(found::add);
+                }
+            }
+        }
+        return found;
+    }
+}

@@ -1,0 +1,116 @@
+package sfo.agent.group;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import sfo.agent.rules.DefinitionRules;
+import sfo.agent.rules.GroupRules.Standing;
+import sfo.agent.rules.GroupViews;
+import sfo.agent.rules.ReplicaRules;
+import sfo.ops.api.Call;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Requests.Operator;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Volume;
+
+/** {@code sfo group replace GROUP a a}: a member keeps its name, and gets new replicas, backing paths or NICs. */
+final class MemberRebuild {
+    private static final Duration LIMIT = Duration.ofSeconds(30);
+
+    private final GroupsPart part;
+    private final AgentOperations operations;
+    private final Replicas replicas;
+
+    MemberRebuild(GroupsPart part, AgentOperations operations) {
+        this.part = part;
+        this.operations = operations;
+        this.replicas = new Replicas(part, operations);
+    }
+
+    CompletionStage<Answer> rebuild(Requests.MembersChange c, Operator by) {
+        String member = c.in().orElseThrow();
+        return operations.snapshot(c.group()).thenCompose(known -> {
+            GroupDefinition after =
+                    DefinitionRules.withRebuilt(known.state().definition().orElseThrow(), c);
+            boolean self = member.equals(operations.self());
+            if (self && known.standing() == Standing.HOLDS) {
+                return refused(member + " is the active appliance, and only a standby can be rebuilt");
+            }
+            boolean renames = self && !(c.nics().isEmpty() && c.backing().isEmpty());
+            Optional<Answer> refusal = renames ? Optional.empty() : operations.notNow(c.group(), known);
+            if (refusal.isPresent()) {
+                return completedFuture(refusal.get());
+            }
+            return operations.survey(List.of(member)).thenCompose(surveys -> {
+                List<String> flaws = surveys.isEmpty()
+                        ? List.of(member + " does not answer; start its agent")
+                        : DefinitionRules.flaws(after, surveys.get(0));
+                if (!flaws.isEmpty()) {
+                    return refused(String.join("; ", flaws));
+                }
+                return renames
+                        ? renameOwn(after, c, by)
+                        : replicas.ifUsable(
+                                c.group(),
+                                List.of(member),
+                                after.volumes(),
+                                c.wipe(),
+                                () -> recreate(known, after, c, by));
+            });
+        });
+    }
+
+    private CompletionStage<Answer> recreate(
+            GroupViews.Known known, GroupDefinition after, Requests.MembersChange c, Operator by) {
+        return replicas.create(c.group(), c.in().stream().toList(), after.volumes())
+                .thenCompose(created -> part.runner().blocking(() -> {
+                    for (Volume volume : after.volumes()) {
+                        boolean lost = !ReplicaRules.unusable(List.of(volume), known.replicas())
+                                        .isEmpty()
+                                || c.backing().containsKey(volume.name());
+                        if (lost && volume.common().isEmpty() && volume.onLinkLoss() == Volume.LinkLoss.BLOCK) {
+                            part.host().mirror().distrust(c.group(), volume, Call.within(LIMIT));
+                        }
+                    }
+                    return after;
+                }))
+                .thenCompose(released -> define(c, by))
+                .exceptionally(e -> Answer.of(
+                        ExitCode.NEEDS_ATTENTION,
+                        "The rebuild is incomplete: " + MemberOperations.why(e)
+                                + ". Fix the cause and repeat the command."));
+    }
+
+    /** While nothing is served there is no source to copy from, so a new path must name the same disk. */
+    private CompletionStage<Answer> renameOwn(GroupDefinition after, Requests.MembersChange c, Operator by) {
+        return part.runner()
+                .blocking(() -> {
+                    for (Volume volume : after.volumes()) {
+                        if (c.backing().containsKey(volume.name())) {
+                            part.host().mirror().verifyBacking(c.group(), volume, Call.within(LIMIT));
+                        }
+                    }
+                    return after;
+                })
+                .handle((verified, e) -> e == null ? define(c, by) : refused(String.valueOf(e.getMessage())))
+                .thenCompose(answer -> answer);
+    }
+
+    private CompletionStage<Answer> define(Requests.MembersChange c, Operator by) {
+        return operations.change(
+                c.group(),
+                d -> DefinitionRules.withRebuilt(d, c),
+                "Member " + c.in().orElseThrow() + " is set up again. To follow its resync, run: sfo cdp show "
+                        + c.group(),
+                by);
+    }
+
+    private static CompletionStage<Answer> refused(String why) {
+        return completedFuture(Answer.refused("No changes were made: " + why, List.of()));
+    }
+}

@@ -1,0 +1,167 @@
+package sfo.agent.group;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import sfo.agent.rules.Prerequisites;
+import sfo.agent.rules.ReplicaRules;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.volume.Mirror;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.Feature;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.Volume;
+import sfo.protocol.peer.MirrorMessage;
+import sfo.protocol.peer.MirrorMessage.PrepareReplica.Action;
+
+/** Checks, creates and discards the backings of volumes, on this appliance and on peers. */
+final class Replicas {
+    private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final Duration PEER = Duration.ofSeconds(10);
+
+    private final GroupsPart part;
+    private final AgentOperations operations;
+
+    Replicas(GroupsPart part, AgentOperations operations) {
+        this.part = part;
+        this.operations = operations;
+    }
+
+    /** Runs {@code next} if every member's backing may be used. No disk is wiped before all have been checked. */
+    CompletionStage<Answer> ifUsable(
+            String group,
+            List<String> members,
+            List<Volume> volumes,
+            boolean wipe,
+            Supplier<CompletionStage<Answer>> next) {
+        return operations.survey(members).thenCompose(surveys -> {
+            List<String> older = older(surveys);
+            List<Reason> upgrades = older.stream()
+                    .filter(member -> volumes.stream().anyMatch(volume -> ReplicaRules.needsSafeguards(volume, member)))
+                    .map(member -> new Reason(
+                            Prerequisites.UPGRADE_NEEDED,
+                            Weight.BLOCKS,
+                            "the agent on " + member
+                                    + " is an older release, which neither checks a disk for data nor guards an asynchronous mirror",
+                            "upgrade the agent on " + member))
+                    .toList();
+            if (!upgrades.isEmpty()) {
+                return completedFuture(refused(upgrades));
+            }
+            List<String> asked =
+                    members.stream().filter(member -> !older.contains(member)).toList();
+            return prepare(group, asked, volumes, wipe ? Action.CHECK_FOR_WIPE : Action.CHECK)
+                    .thenCompose(faults -> {
+                        if (!faults.isEmpty()) {
+                            return completedFuture(refused(faults.stream()
+                                    .map(fault -> new Reason(
+                                            "BACKING-UNUSABLE",
+                                            Weight.BLOCKS,
+                                            fault,
+                                            "fix the cause, or choose another disk with --backing"))
+                                    .toList()));
+                        }
+                        return prepare(group, wipe ? asked : List.of(), volumes, Action.WIPE)
+                                .thenCompose(failed -> failed.isEmpty()
+                                        ? next.get()
+                                        : completedFuture(Answer.of(
+                                                ExitCode.NEEDS_ATTENTION,
+                                                "Not every disk could be wiped: " + String.join("; ", failed))));
+                    });
+        });
+    }
+
+    private static List<String> older(List<Views.SurveyView> surveys) {
+        return surveys.stream()
+                .filter(survey -> !survey.supports(Feature.BACKING_CHECKS))
+                .map(Views.SurveyView::appliance)
+                .toList();
+    }
+
+    private static Answer refused(List<Reason> reasons) {
+        return Answer.refused("A backing cannot be used. No changes were made.", reasons);
+    }
+
+    /** Fails with the reasons of all members that refuse. */
+    CompletionStage<Void> create(String group, List<String> members, List<Volume> volumes) {
+        return askAll(members, volumes, volume -> new MirrorMessage.CreateReplica(operations.self(), group, volume))
+                .thenAccept(faults -> {
+                    if (!faults.isEmpty()) {
+                        throw new IllegalStateException(String.join("; ", faults));
+                    }
+                });
+    }
+
+    /** Removes what a failed creation left behind, and lists what could not be removed. */
+    CompletionStage<List<String>> discard(String group, List<String> members, List<Volume> volumes) {
+        return prepare(group, members, volumes, Action.DISCARD);
+    }
+
+    private CompletionStage<List<String>> prepare(
+            String group, List<String> members, List<Volume> volumes, Action action) {
+        return askAll(
+                members, volumes, volume -> new MirrorMessage.PrepareReplica(operations.self(), group, volume, action));
+    }
+
+    private CompletionStage<List<String>> askAll(
+            List<String> members, List<Volume> volumes, Function<Volume, MirrorMessage> request) {
+        List<CompletableFuture<Optional<String>>> all = members.stream()
+                .flatMap(member -> volumes.stream()
+                        .map(volume -> ask(member, volume, request.apply(volume))
+                                .thenApply(fault -> fault.map(why -> member + ": " + why))))
+                .toList();
+        return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
+                .thenApply(done ->
+                        all.stream().flatMap(reply -> reply.join().stream()).toList());
+    }
+
+    private CompletableFuture<Optional<String>> ask(String member, Volume volume, MirrorMessage request) {
+        if (member.equals(operations.self())) {
+            return part.runner()
+                    .blocking(() -> {
+                        carryOut(part.host().mirror(), request);
+                        return Optional.<String>empty();
+                    })
+                    .exceptionally(e -> Optional.of(String.valueOf(e.getMessage())))
+                    .toCompletableFuture();
+        }
+        CompletableFuture<Optional<String>> reply = new CompletableFuture<>();
+        part.registry().tell(new Groups.AskReplica(member, volume, request, reply));
+        return reply.completeOnTimeout(
+                Optional.of("its agent did not answer within " + PEER.toSeconds() + " s"),
+                PEER.toMillis(),
+                TimeUnit.MILLISECONDS);
+    }
+
+    /** Carries out a request on this appliance. Blocks. */
+    static void carryOut(Mirror mirror, MirrorMessage request) throws HostException {
+        Call call = Call.within(LIMIT);
+        if (request instanceof MirrorMessage.CreateReplica m) {
+            mirror.create(m.group(), m.volume(), call);
+        } else if (request instanceof MirrorMessage.PrepareReplica m) {
+            switch (m.action()) {
+                case CHECK -> mirror.checkBacking(m.group(), m.volume(), false, call);
+                case CHECK_FOR_WIPE -> mirror.checkBacking(m.group(), m.volume(), true, call);
+                case WIPE -> mirror.wipeBacking(m.group(), m.volume(), call);
+                case DISCARD -> {
+                    MirrorState state = mirror.state(m.group(), m.volume(), call);
+                    if (state.sync() == MirrorState.Sync.NEW && !ReplicaRules.isMissing(state)) {
+                        mirror.destroy(m.group(), m.volume(), call);
+                    }
+                }
+            }
+        }
+    }
+}

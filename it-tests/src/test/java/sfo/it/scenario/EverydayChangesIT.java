@@ -1,0 +1,128 @@
+package sfo.it.scenario;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import sfo.agent.demo.Sfo;
+import sfo.it.harness.Reply;
+import sfo.testing.LongTest;
+
+/**
+ * Applies random everyday changes. If {@code check} says ready, the failover must serve. If a dry run passes, the real command
+ * must succeed. Choose other runs with {@code -Dsfo.everyday.seed} and {@code -Dsfo.everyday.rounds}.
+ */
+@LongTest
+class EverydayChangesIT extends AdminScenario {
+    private static final long SEED = Long.getLong("sfo.everyday.seed", 1);
+    private static final int ROUNDS = Integer.getInteger("sfo.everyday.rounds", 3);
+
+    /** Each may be applied in any order and any number of times. {@code $d} is a shared directory and {@code $l} a LUN's file. */
+    private static final List<String> CONTENT_CHANGES = List.of(
+            "rm -rf $d.old; mv $d $d.old",
+            "rm -rf $d",
+            "rm -rf $d; touch $d",
+            "rm -rf $d; ln -s ../data $d",
+            "rm -rf $d; ln -s /srv $d",
+            "test -L $d || chmod 000 $d",
+            "test -L $d || chown 4242:4242 $d",
+            "rm -rf $d; mkdir -m 755 $d",
+            "truncate -s +1M $l",
+            "truncate -s 8M $l",
+            "truncate -s 16M $l",
+            "rm -f $l",
+            "chmod 000 $l",
+            "cat /dev/zero >>data/fill",
+            "rm -f data/fill");
+
+    /** A change to a NIC of the appliance that is to take over, and its repair. */
+    private record NicChange(String apply, String repair) {}
+
+    private static final List<NicChange> NIC_CHANGES = List.of(
+            new NicChange("ip link set eth0 mtu 1400", "ip link set eth0 mtu 1500"),
+            new NicChange("ip link set eth0 down", "ip link set eth0 up"),
+            new NicChange("ip link add vmbr0 type bridge; ip link set eth0 master vmbr0", "ip link del vmbr0"),
+            new NicChange(
+                    "ip link set eth0 down; ip link set eth0 name lan0 up",
+                    "ip link set lan0 down; ip link set lan0 name eth0 up"),
+            new NicChange("ip addr replace 10.77.0.99/24 dev eth0", "ip addr del 10.77.0.99/24 dev eth0"),
+            new NicChange("nft flush ruleset", "true"));
+
+    private final Random random = new Random(SEED);
+
+    @Test
+    void readinessAndDryRunsKeepTheirPromise() throws Exception {
+        System.out.println("sfo.everyday.seed=" + SEED);
+        writeLetter("a", "data");
+        for (int i = 1; i <= 2; i++) {
+            writeLetter("a", "shared/d" + i);
+            expect(0, "a", "share create demo d%d --smb --guest --path shared/d%1$d".formatted(i));
+            expect(0, "a", "share create demo d%d --nfs --path shared/d%1$d".formatted(i));
+        }
+        expect(0, "a", "target create demo vm --size 16M --size 16M");
+        for (int round = 0; round < ROUNDS; round++) {
+            changeContent("a");
+            changeNic("b", "check demo");
+            lab.cutPower("a");
+            expect(0, "b", "failover demo --dry-run");
+            expect(0, "b", "failover demo");
+            assertServed("b");
+
+            lab.powerOn("a");
+            awaitMirrors("b", "a");
+            changeContent("b");
+            changeNic("a", "undo demo --dry-run");
+            Reply undo = run("b", "undo demo");
+            assertThat(undo.exit())
+                    .as("%s; the log of a: %s", undo.text(), Files.readString(lab.log("a")))
+                    .isZero();
+            assertServed("a");
+            awaitMirrors("a", "b");
+        }
+    }
+
+    private void changeContent(String active) throws Exception {
+        for (int i = 0; i < 4; i++) {
+            String script = "d=shared/d%d l=luns/vm-%1$d; %s"
+                    .formatted(1 + random.nextInt(2), CONTENT_CHANGES.get(random.nextInt(CONTENT_CHANGES.size())));
+            System.out.println("on " + active + ": " + script);
+            // A change can fail, for example on a full volume.
+            shell(active, "cd " + TANK + "; (" + script + ") || true; sync -f .");
+        }
+        shell(active, "truncate -s +" + random.nextInt(3) + "M " + image(active));
+    }
+
+    /** Repairs the change only if {@code question}, typed on b, objects to it. */
+    private void changeNic(String successor, String question) throws Exception {
+        sfo.awaitDone("b", LIMIT, question.split(" ", -1));
+        NicChange change = NIC_CHANGES.get(random.nextInt(NIC_CHANGES.size()));
+        System.out.println("on " + successor + ": " + change.apply());
+        shell(successor, change.apply());
+        if (run("b", question).exit() != 0) {
+            shell(successor, change.repair());
+            sfo.awaitDone("b", LIMIT, question.split(" ", -1));
+        }
+    }
+
+    /** The untouched shares are served, and each LUN either answers or is reported. */
+    private void assertServed(String active) throws Exception {
+        assertThat(List.of(smbReads("s"), nfsReads("n"))).containsOnly(true);
+        sfo.await(
+                active,
+                "the operation has ended",
+                LIMIT,
+                status -> Sfo.group(status).path("servedHere").asBoolean());
+        String reasons = Sfo.group(sfo.status(active)).path("reasons").toString();
+        for (int i = 1; i <= 2; i++) {
+            assertThat(lunAnswers("vm", i))
+                    .as("LUN %d with %s", i, reasons)
+                    .isNotEqualTo(reasons.contains("lun:vm/" + i));
+            if (shell(active, "test -d " + TANK + "/shared/d" + i + " || echo missing")
+                    .contains("missing")) {
+                assertThat(reasons).contains("smb:d" + i, "nfs:d" + i);
+            }
+        }
+    }
+}

@@ -1,0 +1,140 @@
+package sfo.ops.linux;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Durable;
+import sfo.ops.iscsi.AllocatedFiles;
+import sfo.ops.iscsi.TargetChecks;
+import sfo.ops.share.ShareChecks;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.IscsiTarget;
+import sfo.protocol.model.KernelServer;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ResourceNames;
+import sfo.protocol.model.Share;
+import sfo.protocol.plan.Resource;
+
+/**
+ * The shares and LUNs that are broken in a volume's own content, and those that were left out of a server because of that.
+ * The latter are listed in the run directory, so that a restarted agent knows them.
+ */
+final class OfflineResources {
+    private static final List<String> SERVERS = List.of("SmbServer", "NfsServer", "IscsiServer");
+
+    private final Path directory;
+    private volatile Consumer<String> repaired = group -> {};
+
+    OfflineResources(Path directory) {
+        this.directory = directory;
+    }
+
+    /** {@code listener} is called with the group when a report finds that an offline resource can be served again. */
+    void whenRepaired(Consumer<String> listener) {
+        repaired = listener;
+    }
+
+    /** The faults of the server's resources, by resource name. */
+    static Map<String, String> faults(Resource server) throws HostException {
+        if (server instanceof Resource.SmbServer smb) {
+            return faults(smb.shares(), List.of(), smb.mounts(), false);
+        }
+        if (server instanceof Resource.NfsServer nfs) {
+            return faults(nfs.shares(), List.of(), nfs.mounts(), nfs.kernel());
+        }
+        Resource.IscsiServer iscsi = (Resource.IscsiServer) server;
+        return faults(List.of(), iscsi.targets(), iscsi.mounts(), false);
+    }
+
+    private static Map<String, String> faults(
+            List<Share> shares, List<IscsiTarget> targets, Map<String, String> mounts, boolean kernelNfs)
+            throws HostException {
+        Map<String, String> faults = new TreeMap<>();
+        for (String mount : mounts.values()) {
+            try {
+                if (!AllocatedFiles.isMounted(Path.of(mount))) {
+                    return faults; // That is a fault of the appliance, and must fail the whole operation.
+                }
+            } catch (IOException e) {
+                throw new HostException("cannot inspect " + mount + ": " + e, e);
+            }
+        }
+        for (Share share : shares) {
+            ShareChecks.fault(share, mounts, kernelNfs).ifPresent(fault -> faults.put(ResourceNames.of(share), fault));
+        }
+        for (IscsiTarget target : targets) {
+            faults.putAll(TargetChecks.faults(target, mounts));
+        }
+        return faults;
+    }
+
+    /** What was left out of any server of the group. */
+    Set<String> withheld(String group) throws HostException {
+        Set<String> names = new TreeSet<>();
+        for (String server : SERVERS) {
+            names.addAll(read(directory.resolve(group + "." + server)));
+        }
+        return names;
+    }
+
+    Set<String> withheld(Resource server) throws HostException {
+        return read(file(server));
+    }
+
+    void withhold(Resource server, Set<String> names) throws HostException {
+        try {
+            if (names.isEmpty()) {
+                Files.deleteIfExists(file(server));
+            } else {
+                Durable.write(file(server), String.join("\n", names).getBytes(StandardCharsets.UTF_8));
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot write " + file(server) + ": " + e, e);
+        }
+    }
+
+    private Path file(Resource server) {
+        return directory.resolve(server.group() + "." + server.getClass().getSimpleName());
+    }
+
+    private static Set<String> read(Path file) throws HostException {
+        try {
+            return Set.copyOf(Files.readAllLines(file));
+        } catch (NoSuchFileException none) {
+            return Set.of();
+        } catch (IOException e) {
+            throw new HostException("cannot read " + file + ": " + e, e);
+        }
+    }
+
+    List<Reason> report(GroupDefinition group, Map<String, String> mounts) throws HostException {
+        Map<String, String> faults =
+                faults(group.shares(), group.targets(), mounts, group.byKernel().contains(KernelServer.NFS));
+        Set<String> withheld = withheld(group.name());
+        if (!faults.keySet().containsAll(withheld)) {
+            repaired.accept(group.name());
+        }
+        withheld.forEach(name -> faults.putIfAbsent(name, "it has been repaired and is about to be served"));
+        return faults.entrySet().stream()
+                .map(
+                        fault -> new Reason(
+                                "RESOURCE-OFFLINE",
+                                Reason.Weight.WARNS,
+                                fault.getKey()
+                                        + (withheld.contains(fault.getKey())
+                                                ? " is offline: "
+                                                : " is broken, and a failover would leave it offline: ")
+                                        + fault.getValue(),
+                                "repair it on the active appliance, which then serves it automatically, or remove it from the group"))
+                .toList();
+    }
+}

@@ -1,0 +1,101 @@
+package sfo.ops.linux;
+
+import static sfo.protocol.model.ResourceNames.sharesWithout;
+import static sfo.protocol.model.ResourceNames.targetsWithout;
+
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import sfo.ops.api.Adapter;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.api.Lack;
+import sfo.protocol.plan.Facts;
+import sfo.protocol.plan.Resource;
+
+/** Wraps the adapter of a server, or of its verification, so that one broken share or LUN does not keep the rest offline. */
+record WithoutOffline<R extends Resource>(Adapter<R> inner, OfflineResources offline) implements Adapter<R> {
+    /** A fact that is present if the broken resources are no longer those that were left out. */
+    private static final String CONTENT = "content";
+
+    @Override
+    public Class<R> kind() {
+        return inner.kind();
+    }
+
+    @Override
+    public List<Lack> lacks() {
+        return inner.lacks();
+    }
+
+    @Override
+    public Facts inspect(R resource, Call call) throws HostException {
+        Set<String> withheld = withheld(resource);
+        Facts facts = inner.inspect(without(resource, withheld), call);
+        if (resource.isProof() || facts.isNothing()) {
+            return facts;
+        }
+        Set<String> broken = OfflineResources.faults(resource).keySet();
+        if (!withheld.isEmpty()) {
+            facts = facts.with("offline", String.join("\n", new TreeSet<>(withheld)));
+        }
+        return broken.equals(withheld)
+                ? facts
+                : facts.with(CONTENT, broken.containsAll(withheld) ? "damaged" : "repaired");
+    }
+
+    /** A running server is left alone when content is damaged: connected clients may still be able to use it. */
+    @Override
+    public boolean holds(R resource, Facts facts) {
+        return switch (facts.get(CONTENT)) {
+            case "repaired" -> false;
+            case "damaged" -> facts.get("running").equals("yes");
+            default ->
+                inner.holds(without(resource, facts.get("offline").lines().collect(Collectors.toSet())), facts);
+        };
+    }
+
+    @Override
+    public void apply(R resource, Call call) throws HostException {
+        if (!resource.isProof()) {
+            offline.withhold(resource, OfflineResources.faults(resource).keySet());
+        }
+        inner.apply(without(resource, withheld(resource)), call);
+    }
+
+    @Override
+    public void revert(R resource, Facts before, Call call) throws HostException {
+        inner.revert(resource, before, call);
+        if (!resource.isProof()) {
+            offline.withhold(resource, before.get("offline").lines().collect(Collectors.toSet()));
+        }
+    }
+
+    @Override
+    public void keep(R resource, Call call) throws HostException {
+        inner.keep(without(resource, withheld(resource)), call);
+    }
+
+    private Set<String> withheld(R resource) throws HostException {
+        return resource.isProof() ? offline.withheld(resource.group()) : offline.withheld(resource);
+    }
+
+    private R without(R resource, Set<String> names) {
+        Resource rest = resource;
+        if (resource instanceof Resource.SmbServer r) {
+            rest = new Resource.SmbServer(
+                    r.group(), sharesWithout(r.shares(), names), r.mounts(), r.state(), r.domain());
+        } else if (resource instanceof Resource.NfsServer r) {
+            rest = new Resource.NfsServer(
+                    r.group(), sharesWithout(r.shares(), names), r.mounts(), r.state(), r.kernel());
+        } else if (resource instanceof Resource.AnsweringShares r) {
+            rest = new Resource.AnsweringShares(r.group(), sharesWithout(r.shares(), names), r.address());
+        } else if (resource instanceof Resource.IscsiServer r) {
+            rest = new Resource.IscsiServer(r.group(), targetsWithout(r.targets(), names), r.mounts(), r.portals());
+        } else if (resource instanceof Resource.AnsweringTargets r) {
+            rest = new Resource.AnsweringTargets(r.group(), targetsWithout(r.targets(), names), r.address());
+        }
+        return kind().cast(rest);
+    }
+}

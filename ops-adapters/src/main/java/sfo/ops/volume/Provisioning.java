@@ -1,0 +1,110 @@
+package sfo.ops.volume;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Volume;
+
+/** Gives one volume of the built-in mirror its backing and record on this appliance. Call with the side locked. */
+final class Provisioning {
+    private final QemuMirror mirror;
+    private final Side side;
+    private final Volume volume;
+    private final Backing backing;
+    private final BackingGuard guard;
+
+    Provisioning(QemuMirror mirror, Side side, Volume volume) {
+        this.mirror = mirror;
+        this.side = side;
+        this.volume = volume;
+        this.backing = mirror.backing(side.group, volume);
+        this.guard = mirror.guard(side, volume);
+    }
+
+    private boolean isIntact(Call call) throws HostException {
+        return side.record().isPresent() && guard.fault(call).isEmpty();
+    }
+
+    /** See {@link Mirror#checkBacking}. */
+    void check(boolean wipe, Call call) throws HostException {
+        if (isIntact(call)) {
+            return;
+        }
+        if (side.front.running()) {
+            throw new HostException("volume " + side.name + " is in use here, so its backing cannot be replaced");
+        }
+        backing.check();
+        needNoOtherVolume();
+        if (!wipe) {
+            guard.needEmpty(call);
+        }
+    }
+
+    /** The storage daemon does not open a device exclusively, so the kernel cannot tell. */
+    private void needNoOtherVolume() throws HostException {
+        for (RecordFile other : RecordFile.all(mirror.records())) {
+            if (other.group.equals(side.group) && other.volume.equals(side.name)) {
+                continue;
+            }
+            Path used = mirror.backing(other.group, other.need().volume()).path();
+            try {
+                if (Files.exists(used) && Files.exists(backing.path()) && Files.isSameFile(used, backing.path())) {
+                    throw new HostException(
+                            backing.path() + " is the backing of volume " + other.group + "/" + other.volume);
+                }
+            } catch (IOException e) {
+                throw new HostException(
+                        "cannot compare " + backing.path() + " with " + used + ": " + e.getMessage(), e);
+            }
+        }
+    }
+
+    void wipe(Call call) throws HostException {
+        if (!isIntact(call)) {
+            check(true, call);
+            guard.wipe(call);
+        }
+    }
+
+    /** Keeps an intact replica. Otherwise starts an empty one. */
+    void create(Call call) throws HostException {
+        if (isIntact(call)) {
+            side.save(side.needRecord().of(volume));
+            return;
+        }
+        check(false, call);
+        side.coreDaemon.end(call);
+        side.save(MirrorRecord.fresh(side.group, volume));
+        guard.forget();
+        try {
+            backing.make();
+            guard.record(call);
+        } catch (HostException e) {
+            backing.remove();
+            side.forget();
+            throw e;
+        }
+    }
+
+    /** The recovered volume counts as having writes of its own, so that no peer overwrites it unasked. */
+    void recover(Call call) throws HostException {
+        checkRecoverable(call);
+        if (side.record().isEmpty()) {
+            guard.record(call);
+            side.save(MirrorRecord.fresh(side.group, volume).in(Sync.SOLO, QemuMirror.now()));
+        }
+    }
+
+    void checkRecoverable(Call call) throws HostException {
+        if (side.record().isPresent()) {
+            guard.verify(call);
+        } else {
+            backing.check();
+            needNoOtherVolume();
+            guard.needVolume(call);
+        }
+    }
+}

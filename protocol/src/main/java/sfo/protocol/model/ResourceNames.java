@@ -1,0 +1,52 @@
+package sfo.protocol.model;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+
+/** The names by which operators and reports refer to single resources of a group, such as {@code smb:docs}. */
+public final class ResourceNames {
+    private ResourceNames() {}
+
+    public static String of(Share share) {
+        return share.protocol().name().toLowerCase(Locale.ROOT) + ":" + share.name();
+    }
+
+    public static String of(IscsiTarget target) {
+        return "target:" + target.name();
+    }
+
+    public static String of(IscsiTarget target, Lun lun) {
+        return "lun:" + target.name() + "/" + lun.number();
+    }
+
+    public static String of(AutoService service) {
+        return "service:" + service.name();
+    }
+
+    public static String fileSystemCheck(Volume volume) {
+        return "fsck:" + volume.name();
+    }
+
+    public static List<Share> sharesWithout(List<Share> shares, Collection<String> names) {
+        return shares.stream().filter(share -> !names.contains(of(share))).toList();
+    }
+
+    /** A target that has no LUN left is omitted too. */
+    public static List<IscsiTarget> targetsWithout(List<IscsiTarget> targets, Collection<String> names) {
+        return targets.stream()
+                .filter(target -> !names.contains(of(target)))
+                .map(t -> new IscsiTarget(
+                        t.name(),
+                        t.iqn(),
+                        t.id(),
+                        t.luns().stream()
+                                .filter(lun -> !names.contains(of(t, lun)))
+                                .toList(),
+                        t.initiators(),
+                        t.clients(),
+                        t.chapUser()))
+                .filter(target -> !target.luns().isEmpty())
+                .toList();
+    }
+}
