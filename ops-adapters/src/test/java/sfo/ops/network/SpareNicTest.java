@@ -116,7 +116,9 @@ class SpareNicTest {
                 link.mac(),
                 link.carrier(),
                 link.addresses().stream().map(Object::toString).toList(),
-                use);
+                use,
+                1500,
+                link.master());
     }
 
     @Test
