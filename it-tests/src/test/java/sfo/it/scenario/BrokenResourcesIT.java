@@ -51,6 +51,7 @@ class BrokenResourcesIT extends AdminScenario {
         mustFailover();
         lab.powerOn("a");
         awaitMirrors("b", "a");
+        sfo.awaitDone("b", LIMIT, "undo", "demo", "--dry-run");
         String pid = shell("b", "cd " + TANK + "; sleep 600 </dev/null >/dev/null 2>&1 & echo $!")
                 .strip();
         assertThat(expect(0, "b", "plan demo --undo").out()).contains("MOUNT-BUSY", "process " + pid);

@@ -81,11 +81,11 @@ class FullDiskIT {
                 .ok();
     }
 
-    /** With files of that size, until there is no room for one more. */
+    /** Writes files of this size until the disk is full. If the agent frees its reserve first, that space is left to it. */
     private void fill(int bytes) throws IOException {
         Files.createDirectories(filling);
         try {
-            for (int i = 0; i < 10_000; i++) {
+            for (int i = 0; i < 10_000 && Files.exists(disk.resolve("reserve")); i++) {
                 Files.write(filling.resolve(i + "-" + System.nanoTime()), new byte[bytes]);
             }
         } catch (IOException full) {

@@ -75,7 +75,6 @@ class PowerCutIT {
         for (Map.Entry<String, Integer> volume : MEBIBYTES.entrySet()) {
             create(volume.getKey(), volume.getValue() + "M --fs " + volume.getKey());
         }
-        create(LOOSE, "64M --mode async");
         type("target create demo vm --volume ext4 --size 32M");
     }
 
@@ -298,6 +297,9 @@ class PowerCutIT {
     @Test
     @LongTest
     void whenBothHadNoPowerTheReplicaAloneHasEverythingButForAnAsynchronousMirror() throws Exception {
+        // Only here, because with this volume every failover needs --accept-loss.
+        create(LOOSE, "64M --mode async");
+        awaitMirrors("a", "b");
         List<Workload> atWork = clients("records");
         Workload loose = client(LOOSE, "records");
         awaitMore(atWork, 100);
@@ -314,6 +316,11 @@ class PowerCutIT {
         powerOn("a");
         awaitMirrors("b", "a");
         sfo.must("b", "undo", Lab.GROUP, "--accept-loss");
+        clients.forEach(Workload::close);
+        clients.clear();
+        awaitMirrors("a", "b");
+        type("share destroy demo " + LOOSE + " -y");
+        type("cdp destroy demo/" + LOOSE + " -y");
     }
 
     @Test
