@@ -116,15 +116,15 @@ public final class AgentOperations implements Operations {
                 .map(fault -> new Reason(
                         "DISK-UNWRITABLE",
                         Reason.Weight.BLOCKS,
-                        fault + "; what is served goes on",
-                        "make room, or make it writable; if that takes mounting it anew, end the agent first"))
+                        fault + "; running services are not affected",
+                        "free disk space or make the directory writable; stop the agent before remounting the file system"))
                 .toList();
     }
 
     /** Nothing is begun that could not be stored. */
     Optional<Answer> unstorable() {
         List<Reason> fault = diskFault();
-        return fault.isEmpty() ? Optional.empty() : Optional.of(Answer.refused("refused, nothing was touched", fault));
+        return fault.isEmpty() ? Optional.empty() : Optional.of(Answer.refused("Request refused. No changes were made.", fault));
     }
 
     /** What speaks against changing what travels with the group, at this moment and here. */
@@ -138,7 +138,7 @@ public final class AgentOperations implements Operations {
         return s.standing() == Standing.HOLDS
                 ? unstorable()
                 : Optional.of(Answer.refused(
-                        "group " + group + " is not served here: type it on "
+                        "group " + group + " is not active on this appliance: run the command on "
                                 + s.state().claim().appliance(),
                         List.of()));
     }
@@ -166,7 +166,7 @@ public final class AgentOperations implements Operations {
         CompletableFuture<GroupViews.Known> reply = new CompletableFuture<>();
         part.registry().tell(new Groups.ToMember(group, new GroupMember.Show(reply)));
         return reply.orTimeout(LOOK.toMillis(), TimeUnit.MILLISECONDS).exceptionally(e -> {
-            throw new IllegalStateException("group " + group + " does not answer; the agent's log says why", e);
+            throw new IllegalStateException("group " + group + " is not responding; see the agent's log", e);
         });
     }
 
@@ -233,12 +233,12 @@ public final class AgentOperations implements Operations {
 
     @Override
     public CompletionStage<Answer> setMac(String group, String slot, MacChoice mac, Operator by) {
-        return change(group, d -> DefinitionRules.withMac(d, slot, mac), "the MAC of " + slot + " is set", by);
+        return change(group, d -> DefinitionRules.withMac(d, slot, mac), "the MAC address of " + slot + " is set", by);
     }
 
     @Override
     public CompletionStage<Answer> changeTerms(Requests.TermsChange change, Operator by, Consumer<Progress> progress) {
-        String done = "group " + change.group() + " has its new terms; see: sfo group show " + change.group();
+        String done = "the quorum settings of group " + change.group() + " were changed; see: sfo group show " + change.group();
         Wish.Change wish = new Wish.Change(d -> DefinitionRules.withTerms(d, change), done, by);
         return snapshot(change.group())
                 .thenCompose(s -> {
@@ -250,7 +250,7 @@ public final class AgentOperations implements Operations {
                 .thenCompose(flaws -> flaws.isEmpty()
                         ? wish(change.group(), false, wish, progress)
                         : CompletableFuture.completedFuture(
-                                Answer.refused("nothing was changed: " + String.join("; ", flaws), List.of())));
+                                Answer.refused("no changes were made: " + String.join("; ", flaws), List.of())));
     }
 
     @Override
@@ -285,7 +285,7 @@ public final class AgentOperations implements Operations {
         return change(
                 group,
                 d -> DefinitionRules.withoutShare(d, protocol, name),
-                protocol + " share " + name + " is no longer served; its files are still there",
+                protocol + " share " + name + " was removed; its files were not deleted",
                 by);
     }
 
@@ -336,7 +336,7 @@ public final class AgentOperations implements Operations {
     @Override
     public CompletionStage<Answer> byKernel(String group, KernelServer server, boolean wanted, Operator by) {
         UnaryOperator<GroupDefinition> change = d -> DefinitionRules.byKernel(d, server, wanted);
-        String done = server.word() + " is served by " + (wanted ? "the kernel" : "a program of the group's own");
+        String done = server.word() + " is served by " + (wanted ? "the kernel" : "the group's own user-space server");
         return ifPossible(group, change, now -> change(group, change, done, by));
     }
 
@@ -363,17 +363,17 @@ public final class AgentOperations implements Operations {
     /** Nothing takes back what a controller has done. */
     private static Answer notJoined(GroupDefinition before, HostException why) {
         return before.domain().isEmpty()
-                ? Answer.of(ExitCode.ROLLED_BACK, "not joined, everything is served as before: " + why.getMessage())
+                ? Answer.of(ExitCode.ROLLED_BACK, "failed to join the domain (services are unchanged): " + why.getMessage())
                 : Answer.of(
                         ExitCode.NEEDS_ATTENTION,
-                        "not joined again: " + why.getMessage()
-                                + "; if a controller has changed the machine account already, its users are refused until this is done");
+                        "failed to rejoin the domain: " + why.getMessage()
+                                + "; if a domain controller has already changed the machine account, domain users cannot log in until the join succeeds");
     }
 
     @Override
     public CompletionStage<Answer> leaveDomain(String group, Operator by) {
         String done = "group " + group
-                + " is a member of no domain; its machine account is still there, to be removed on a controller";
+                + " has left the domain; remove its machine account on a domain controller";
         return change(group, DefinitionRules::withoutDomain, done, by);
     }
 
@@ -405,7 +405,7 @@ public final class AgentOperations implements Operations {
     @Override
     public CompletionStage<Answer> forgetPattern(String group, String pattern, Operator by) {
         return change(
-                group, d -> DefinitionRules.withoutPattern(d, pattern), "pattern " + pattern + " is forgotten", by);
+                group, d -> DefinitionRules.withoutPattern(d, pattern), "pattern " + pattern + " was removed", by);
     }
 
     @Override
@@ -468,7 +468,7 @@ public final class AgentOperations implements Operations {
                 Journal.acknowledgeRepair(agent.settings().data());
             } catch (IOException e) {
                 LoggerFactory.getLogger(AgentOperations.class)
-                        .warn("it will be said again that the journal was repaired: {}", e.toString());
+                        .warn("failed to clear the journal repair warning, so it will be shown again: {}", e.toString());
             }
         }
         return resolved;
@@ -505,7 +505,7 @@ public final class AgentOperations implements Operations {
                 ExitCode.USAGE,
                 "group \"" + group + "\": expected "
                         + (known.isEmpty()
-                                ? "one that exists; there is none yet: sfo group create"
+                                ? "an existing group, but there are none; run: sfo group create"
                                 : "one of " + String.join(", ", known)));
     }
 
@@ -551,7 +551,7 @@ public final class AgentOperations implements Operations {
             List<String> operations = s.state().operations();
             if (operations.isEmpty()) {
                 return CompletableFuture.completedFuture(
-                        Answer.of(ExitCode.USAGE, "no checkpoint was made of group \"" + group + "\" on " + self()));
+                        Answer.of(ExitCode.USAGE, "group \"" + group + "\" has no checkpoint on " + self()));
             }
             CompletableFuture<Answer> reply = new CompletableFuture<>();
             String last = operations.get(operations.size() - 1);
@@ -627,7 +627,7 @@ public final class AgentOperations implements Operations {
                 Backups.VerifyNow::new,
                 BACKUP,
                 v -> v.bad().isEmpty()
-                        ? Answer.done(v.checked() + " config backups are good", v)
+                        ? Answer.done(v.checked() + " config backups verified", v)
                         : Answer.of(ExitCode.NEEDS_ATTENTION, String.join("; ", v.bad()))
                                 .with(v));
     }
