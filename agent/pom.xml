@@ -9,7 +9,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>agent</artifactId>
-  <name>rules, actors, control socket, main</name>
+  <name>Agent</name>
 
   <dependencies>
     <dependency>

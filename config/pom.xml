@@ -9,7 +9,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>config</artifactId>
-  <name>settings: files to records, every rule with its error</name>
+  <name>Configuration</name>
 
   <dependencies>
     <dependency>

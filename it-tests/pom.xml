@@ -9,7 +9,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>it-tests</artifactId>
-  <name>harness, scenarios, benchmark: agents as processes, hosts in namespaces</name>
+  <name>Integration tests</name>
 
   <properties>
     <!-- Defaults for the arguments of test-summary; the command line overrides them -->

@@ -9,7 +9,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>ops-adapters</artifactId>
-  <name>the host: one small interface per kind, one folder per family</name>
+  <name>Host adapters</name>
 
   <dependencies>
     <dependency>

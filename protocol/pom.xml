@@ -9,7 +9,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>protocol</artifactId>
-  <name>what travels: model, plan, events, peer messages, control frames, the plain client</name>
+  <name>Protocol</name>
 
   <dependencies>
     <dependency>

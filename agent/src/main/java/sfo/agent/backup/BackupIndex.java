@@ -62,12 +62,12 @@ final class BackupIndex {
                 .filter(k -> k.good() && k.ref().sequence() == sequence)
                 .map(Kept::ref)
                 .max(BackupRef::compareTo)
-                .orElseThrow(() -> new BadBackup("no good config backup " + sequence + " of " + appliance
-                        + " is kept here; expected one of "
+                .orElseThrow(() -> new BadBackup("no valid config backup " + sequence + " of " + appliance
+                        + " is stored on this appliance; expected one of "
                         + of(appliance).stream()
                                 .filter(Kept::good)
                                 .map(k -> k.ref().sequence())
                                 .toList()
-                        + ": sfo backup list"));
+                        + "; see: sfo backup list"));
     }
 }

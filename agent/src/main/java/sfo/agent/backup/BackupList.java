@@ -39,7 +39,7 @@ final class BackupList {
                         && k.ref().epoch() == copy.epoch()
                         && k.ref().sequence() == copy.sequence())
                 .findFirst();
-        String when = peer.reachable() ? "" : "as it said last; it does not answer now";
+        String when = peer.reachable() ? "" : "last known state; the peer is not responding";
         return own.map(k -> view(k, peer.peer(), true, when))
                 .orElseGet(() -> new BackupView(
                         self,
@@ -49,7 +49,7 @@ final class BackupList {
                         0,
                         peer.peer(),
                         true,
-                        when.isEmpty() ? "no longer kept here" : when));
+                        when.isEmpty() ? "no longer stored on this appliance" : when));
     }
 
     private static BackupView view(Kept k, String keptBy, boolean good, String detail) {

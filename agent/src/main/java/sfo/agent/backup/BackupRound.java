@@ -85,16 +85,16 @@ final class BackupRound extends AbstractBehavior<BackupRound.Command> {
     private Behavior<Command> judge() {
         for (PeerLink.State state : states.values()) {
             if (state.has(ref)) {
-                put(state.peer(), Backups.Fate.STORED, "verified and on its disk");
+                put(state.peer(), Backups.Fate.STORED, "verified and written to disk");
             } else if (state.refuses(ref)) {
                 String why = state.refused().map(r -> r.reason()).orElse("");
-                put(state.peer(), Backups.Fate.REFUSED, why + "; the one it had before is still there");
+                put(state.peer(), Backups.Fate.REFUSED, why + "; the peer keeps its previous backup");
             } else if (probed && !state.reachable()) {
                 put(
                         state.peer(),
                         Backups.Fate.UNREACHABLE,
-                        "no answer within " + pace.answer().toMillis()
-                                + " ms; it gets the newest as soon as it answers");
+                        "no response within " + pace.answer().toMillis()
+                                + " ms; the newest backup will be sent when the peer responds");
             }
         }
         return outcomes.keySet().containsAll(asked) ? end() : this;
@@ -106,8 +106,8 @@ final class BackupRound extends AbstractBehavior<BackupRound.Command> {
                 put(
                         peer,
                         Backups.Fate.UNREACHABLE,
-                        "did not say within " + pace.round().toSeconds()
-                                + " s that it has it; it is sent on: sfo backup list");
+                        "not confirmed within " + pace.round().toSeconds()
+                                + " s; the transfer continues; see: sfo backup list");
             }
         }
         return end();

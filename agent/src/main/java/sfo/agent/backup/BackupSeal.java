@@ -66,16 +66,16 @@ final class BackupSeal {
             signer = (X509Certificate)
                     CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(der));
         } catch (GeneralSecurityException | IllegalArgumentException e) {
-            return Optional.of("its certificate can't be read: " + e.getMessage());
+            return Optional.of("cannot read the signer's certificate: " + e.getMessage());
         }
         if (!anyAuthority && authorities.stream().noneMatch(a -> issuedBy(signer, a))) {
-            return Optional.of("its certificate (" + signer.getSubjectX500Principal()
-                    + ") was not issued by this group's authority ("
+            return Optional.of("the signer's certificate (" + signer.getSubjectX500Principal()
+                    + ") was not issued by this cluster's certificate authority ("
                     + authorities.get(0).getSubjectX500Principal() + ")");
         }
         Optional<String> name = commonName(signer);
         if (!name.equals(Optional.of(appliance))) {
-            return Optional.of("signed by " + name.orElse("nobody (no CN)") + ": expected " + appliance);
+            return Optional.of("signed by " + name.orElse("a certificate without a CN") + ": expected " + appliance);
         }
         try {
             Signature signature = Signature.getInstance(ALGORITHM);
@@ -83,9 +83,9 @@ final class BackupSeal {
             signature.update(backup.header().getBytes(StandardCharsets.UTF_8));
             return signature.verify(Base64.getDecoder().decode(backup.signature()))
                     ? Optional.empty()
-                    : Optional.of("its signature is not one of " + appliance + "'s key over this header");
+                    : Optional.of("the header's signature does not match the key of " + appliance);
         } catch (GeneralSecurityException | IllegalArgumentException e) {
-            return Optional.of("its signature can't be checked: " + e.getMessage());
+            return Optional.of("cannot verify the signature: " + e.getMessage());
         }
     }
 
@@ -127,7 +127,7 @@ final class BackupSeal {
                     .map(X509Certificate.class::cast)
                     .toList();
             if (found.isEmpty()) {
-                throw new IOException(file + ": expected a certificate as PEM, there is none");
+                throw new IOException(file + ": expected a certificate as PEM, found none");
             }
             return found;
         } catch (GeneralSecurityException e) {

@@ -76,7 +76,7 @@ final class BackupStore {
     void delete(BackupRef ref) throws IOException {
         for (String suffix : List.of("json", "bad", "why")) {
             if (Files.deleteIfExists(file(ref, suffix))) {
-                LOG.info("config backup {} ({}) is no longer kept", ref, suffix);
+                LOG.info("config backup {} ({}) was deleted", ref, suffix);
             }
         }
         sync(parent(file(ref, "json")));
@@ -119,7 +119,7 @@ final class BackupStore {
             return Optional.of(new Entry(ref, Optional.empty()));
         }
         if (name.endsWith(".tmp")) {
-            setAside(ref, file, "the agent or the host ended while it was written; it was never acknowledged");
+            setAside(ref, file, "the agent or the host stopped while the backup was being written; it was never acknowledged");
         }
         if (whole) {
             return Optional.empty();
@@ -130,13 +130,13 @@ final class BackupStore {
     }
 
     private void setAside(BackupRef ref, Path file, String why) throws IOException {
-        LOG.warn("config backup {} is bad, set aside as {}: {}", ref, file(ref, "bad"), why);
+        LOG.warn("config backup {} is invalid and was moved to {}: {}", ref, file(ref, "bad"), why);
         Files.move(file, file(ref, "bad"), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         sync(parent(file));
         try {
             Files.writeString(file(ref, "why"), why + "\n");
         } catch (IOException e) {
-            LOG.warn("{} can't be written; the reason is the line above", file(ref, "why"), e);
+            LOG.warn("cannot write {}; the previous log line says why the backup is invalid", file(ref, "why"), e);
         }
     }
 
@@ -150,7 +150,7 @@ final class BackupStore {
             channel.force(true);
         } catch (IOException e) {
             deleteHalf(aside, e);
-            throw new IOException("can't write " + target + " (" + bytes.length + " bytes): " + e.getMessage(), e);
+            throw new IOException("cannot write " + target + " (" + bytes.length + " bytes): " + e.getMessage(), e);
         }
         Files.move(aside, target, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         sync(parent(target));
@@ -180,7 +180,7 @@ final class BackupStore {
     }
 
     private static Path parent(Path file) {
-        return Objects.requireNonNull(file.toAbsolutePath().getParent(), "a backup's file is in a folder");
+        return Objects.requireNonNull(file.toAbsolutePath().getParent(), "a backup file has a parent directory");
     }
 
     private Path file(BackupRef ref, String suffix) {

@@ -34,7 +34,7 @@ final class BackupText {
         }
         if (ends.size() != LINES || ends.get(LINES - 1) != file.length - 1) {
             throw new BadBackup(
-                    "torn: " + ends.size() + " whole lines in " + file.length + " bytes; expected " + LINES);
+                    "truncated or malformed: " + ends.size() + " complete lines in " + file.length + " bytes; expected " + LINES);
         }
         int body = ends.get(LINES - 2) + 1;
         String found = new String(file, body, file.length - body, StandardCharsets.UTF_8);

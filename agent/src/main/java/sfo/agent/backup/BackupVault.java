@@ -96,7 +96,7 @@ final class BackupVault {
         try {
             backup = new ConfigBackup(signed, seal.sign(signed), seal.certificate(), payload);
         } catch (GeneralSecurityException e) {
-            throw new BadBackup("can't sign with " + settings.tls().key() + ": " + e.getMessage());
+            throw new BadBackup("cannot sign with " + settings.tls().key() + ": " + e.getMessage());
         }
         keep(backup);
         return Optional.of(header);
@@ -138,7 +138,7 @@ final class BackupVault {
         Map<String, String> texts = known(peer);
         received.parts().values().forEach(t -> texts.put(BackupParts.sha256(t), t));
         String payload = BackupParts.join(header.parts(), texts)
-                .orElseThrow(() -> new BadBackup("a part of it is missing or is not what its checksum says"));
+                .orElseThrow(() -> new BadBackup("a part of the backup is missing or does not match its checksum"));
         keep(new ConfigBackup(received.header(), received.signature(), received.certificate(), payload));
     }
 
@@ -181,7 +181,7 @@ final class BackupVault {
                 ? index.find(appliance, sequence.getAsLong())
                 : newest(appliance)
                         .orElseThrow(() -> new BadBackup(
-                                "no good config backup of " + appliance + " is kept here; see: sfo backup list"))
+                                "no valid config backup of " + appliance + " is stored on this appliance; see: sfo backup list"))
                         .ref();
         return new String(BackupText.write(load(ref).backup()), StandardCharsets.UTF_8);
     }
@@ -198,7 +198,7 @@ final class BackupVault {
                 BackupRules.content(header, backup.payload(), seal.fault(backup, header.appliance(), true));
         if (!trustSigner && seal.fault(backup, header.appliance()).isPresent()) {
             throw new BadBackup(
-                    "it is intact, but was signed under another certificate authority; if you know where the file comes from, add --trust-signer");
+                    "the backup is intact, but was signed under another certificate authority; if you know where the file comes from, add --trust-signer");
         }
         return inventory;
     }
@@ -223,7 +223,7 @@ final class BackupVault {
                 return new Backups.Found(Optional.of(ref), choice.age(), inventory, choice.reasons());
             } catch (BadBackup | IOException e) {
                 // marked as bad by load; the next older one may be good
-                LOG.warn("config backup {} can't be used: {}", ref, e.getMessage());
+                LOG.warn("cannot use config backup {}: {}", ref, e.getMessage());
             }
         }
     }
@@ -275,7 +275,7 @@ final class BackupVault {
     private static BackupHeader headerOf(String peer, String json) throws BadBackup {
         BackupHeader header = BackupRules.header(json);
         if (!header.appliance().equals(peer)) {
-            throw new BadBackup("a backup of " + header.appliance() + " from " + peer + ": each sends its own only");
+            throw new BadBackup(peer + " sent a backup of " + header.appliance() + ": an appliance may only send its own");
         }
         return header;
     }
@@ -308,7 +308,7 @@ final class BackupVault {
                 throw new BadBackup(String.valueOf(e.getMessage()));
             }
         } catch (BadBackup | IOException e) {
-            String why = e instanceof BadBackup ? e.getMessage() : "can't be read: " + e;
+            String why = e instanceof BadBackup ? e.getMessage() : "cannot be read: " + e;
             index.putBad(ref, String.valueOf(why));
             tellNewest(ref.appliance());
             throw e;
@@ -322,7 +322,7 @@ final class BackupVault {
             index.putGood(loaded.header(), loaded.inventory());
             return Optional.empty();
         } catch (BadBackup | IOException e) {
-            LOG.warn("config backup {} is bad: {}", ref, e.getMessage());
+            LOG.warn("config backup {} is invalid: {}", ref, e.getMessage());
             return Optional.of(ref + ": " + e.getMessage());
         }
     }
@@ -330,7 +330,7 @@ final class BackupVault {
     private Loaded verified(BackupRef ref, ConfigBackup backup) throws BadBackup {
         BackupHeader header = BackupRules.header(backup.header());
         if (!header.ref().equals(ref)) {
-            throw new BadBackup("it is " + header.ref() + " under the name of " + ref);
+            throw new BadBackup("the file of backup " + ref + " contains backup " + header.ref());
         }
         Inventory inventory = BackupRules.content(header, backup.payload(), seal.fault(backup, header.appliance()));
         return new Loaded(header, backup, inventory);

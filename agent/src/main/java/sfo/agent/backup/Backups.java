@@ -255,10 +255,10 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
 
     private Behavior<Command> onNotMade(NotMade not) {
         fault = not.reason();
-        getContext().getLog().error("no config backup could be made: {}", not.reason());
+        getContext().getLog().error("failed to create a config backup: {}", not.reason());
         not.replyTo()
-                .ifPresent(r -> r.tell(StatusReply.error("no config backup could be made: " + not.reason()
-                        + "; what was kept before is still there: sfo backup list")));
+                .ifPresent(r -> r.tell(StatusReply.error("failed to create a config backup: " + not.reason()
+                        + "; earlier backups are not affected; see: sfo backup list")));
         return this;
     }
 
@@ -283,7 +283,7 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
             getContext()
                     .getLog()
                     .warn(
-                            "a peer keeps config backup {}, which is not known here: a new lineage begins",
+                            "a peer has config backup {}, which this appliance does not know; starting a new backup epoch",
                             message.atPeer());
             return make(true, Optional.empty());
         }

@@ -93,7 +93,7 @@ final class PeerInbox extends AbstractBehavior<PeerInbox.Command> {
                 return holds(v);
             });
         } else {
-            getContext().getLog().warn("{} sent a {} as a delivery; ignored", peer, received.getClass());
+            getContext().getLog().warn("ignoring a backup delivery from {} of unexpected type {}", peer, received.getClass());
             confirmTo.tell(ConsumerController.confirmed());
         }
         return this;
@@ -121,7 +121,7 @@ final class PeerInbox extends AbstractBehavior<PeerInbox.Command> {
     }
 
     private Behavior<Command> onFailed(Failed failed) {
-        getContext().getLog().error("config backups can't be kept here: {}", failed.reason());
+        getContext().getLog().error("cannot store config backups on this appliance: {}", failed.reason());
         return this;
     }
 

@@ -188,7 +188,7 @@ final class PeerLink extends AbstractBehavior<PeerLink.Command> {
         boolean reachable = heardAt.isPresent() && since(heardAt.get()).compareTo(pace.silent()) < 0;
         become(new State(state.peer(), reachable, state.holds(), state.refused()));
         if (reachable && inFlight && since(sentAt).compareTo(STALLED) > 0) {
-            getContext().getLog().warn("{} did not confirm a delivery for {}; it is begun anew", state.peer(), STALLED);
+            getContext().getLog().warn("{} has not confirmed a config backup for {}; restarting the transfer", state.peer(), STALLED);
             getContext().stop(producer);
             producer = startProducer();
         }
@@ -212,7 +212,7 @@ final class PeerLink extends AbstractBehavior<PeerLink.Command> {
         } else if (message instanceof BackupMessage.Refused refused) {
             getContext()
                     .getLog()
-                    .warn("{} did not keep config backup {}: {}", state.peer(), refused.sequence(), refused.reason());
+                    .warn("{} rejected config backup {}: {}", state.peer(), refused.sequence(), refused.reason());
             become(new State(state.peer(), true, state.holds(), Optional.of(refused)));
         }
         return pump();
@@ -248,7 +248,7 @@ final class PeerLink extends AbstractBehavior<PeerLink.Command> {
     }
 
     private Behavior<Command> onNotSupplied(NotSupplied not) {
-        getContext().getLog().warn("config backup {} can't be sent to {}: {}", not.ref(), state.peer(), not.reason());
+        getContext().getLog().warn("cannot send config backup {} to {}: {}", not.ref(), state.peer(), not.reason());
         become(new State(
                 state.peer(),
                 state.reachable(),

@@ -23,8 +23,9 @@ import sfo.ops.exec.Native;
 import sfo.protocol.peer.Hello;
 
 /**
- * One actor system after another: the end of one, asked for or not, is followed by a new one, with a new uid, until this
- * is closed. And what the one that runs now is part of; that ends with it.
+ * Runs the agent's actor system and tracks the cluster it belongs to. Whenever the actor system terminates, on request
+ * or not, a new one with a new uid is started, until this object is closed. The cluster state is discarded with the
+ * actor system.
  */
 final class ActorSystems implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ActorSystems.class);
@@ -76,7 +77,7 @@ final class ActorSystems implements AutoCloseable {
         try {
             Native.boundOwnSilence(SILENCE);
         } catch (IOException e) {
-            log.warn("connections of peers that lost their power stay open: {}", e.getMessage());
+            log.warn("cannot set a TCP timeout, so connections to peers that lose power will stay open: {}", e.getMessage());
         }
     }
 
@@ -89,7 +90,7 @@ final class ActorSystems implements AutoCloseable {
         } else if (asked) {
             startAgain();
         } else {
-            log.error("the actor system ended by itself; starts another one");
+            log.error("the actor system terminated unexpectedly; starting a new one");
             onLifecycle(this::startAgain, RETRY_MILLIS);
         }
     }
@@ -98,7 +99,7 @@ final class ActorSystems implements AutoCloseable {
         try {
             start();
         } catch (RuntimeException e) {
-            log.error("the actor system can't start; tries again", e);
+            log.error("failed to start the actor system; retrying", e);
             onLifecycle(this::startAgain, RETRY_MILLIS);
         }
     }
@@ -107,7 +108,7 @@ final class ActorSystems implements AutoCloseable {
         try {
             var unused = lifecycle.schedule(task, afterMillis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
-            log.debug("the agent has ended", e);
+            log.debug("the agent has stopped", e);
         }
     }
 
@@ -117,7 +118,7 @@ final class ActorSystems implements AutoCloseable {
         onLifecycle(
                 () -> {
                     if (now != null && now == system && !closing && !asked) {
-                        log.warn("restarts the actor system: {}", why);
+                        log.warn("restarting the actor system: {}", why);
                         asked = true;
                         cluster = Optional.empty();
                         now.terminate();
@@ -134,7 +135,7 @@ final class ActorSystems implements AutoCloseable {
      */
     private void endStreams(ActorSystem<Void> ending) {
         if (ending == system) {
-            log.warn("the actor system still waits for its connections: cuts them");
+            log.warn("the actor system is still waiting for its connections; aborting them");
             Adapter.toClassic(ending)
                     .actorSelection("/system/Materializers/StreamSupervisor-*")
                     .tell(PoisonPill.getInstance(), akka.actor.ActorRef.noSender());
@@ -181,7 +182,7 @@ final class ActorSystems implements AutoCloseable {
         }
         try {
             if (!ended.await(END.toMillis(), TimeUnit.MILLISECONDS)) {
-                log.warn("the actor system did not end within {}: goes on without", END);
+                log.warn("the actor system did not stop within {}; continuing anyway", END);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

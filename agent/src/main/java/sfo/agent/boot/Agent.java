@@ -27,9 +27,7 @@ import sfo.config.load.Settings;
 import sfo.protocol.control.Views;
 import sfo.protocol.peer.Hello;
 
-/**
- * An agent, for as long as its JVM lives: the hello endpoint, the parts, and one actor system after another.
- */
+/** A running agent: the hello endpoint, the parts and the current actor system. It lives as long as its JVM. */
 public final class Agent implements AgentContext, GroupJoiner.Surroundings, AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Agent.class);
 
@@ -104,8 +102,8 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
 
     private static StartRefused cannotListen(String host, int port, Exception e) {
         return new StartRefused(
-                "can't listen on " + host + ":" + port + " (sfo.endpoint): " + e.getMessage()
-                        + ": is the address on this host, and is the port free? See: ss -ltnp sport = :" + port,
+                "cannot listen on " + host + ":" + port + " (sfo.endpoint): " + e.getMessage()
+                        + "; check that the address belongs to this host and that the port is free: ss -ltnp sport = :" + port,
                 e);
     }
 
@@ -159,7 +157,7 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
         try {
             part.close();
         } catch (RuntimeException e) {
-            log.error("could not end {} in order", part.getClass().getSimpleName(), e);
+            log.error("failed to stop {} cleanly", part.getClass().getSimpleName(), e);
         }
     }
 
@@ -226,6 +224,6 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
                                 // an actor system that ends takes its clock along, and the ask's own limit with it
                                 .orTimeout(3, TimeUnit.SECONDS))
                 .orElseGet(
-                        () -> CompletableFuture.failedFuture(new IllegalStateException("the actor system restarts")));
+                        () -> CompletableFuture.failedFuture(new IllegalStateException("the actor system is restarting")));
     }
 }

@@ -12,7 +12,7 @@ import sfo.agent.membership.PeerLink;
 import sfo.config.load.Settings;
 import sfo.protocol.control.Views;
 
-/** What an agent offers to its parts. Usable from any thread; nothing blocks. */
+/** The services that an agent provides to its parts. All methods are thread-safe and non-blocking. */
 public interface AgentContext {
     Settings settings();
 

@@ -6,7 +6,7 @@ import java.util.HashMap;
 import java.util.Map;
 import sfo.config.load.Settings;
 
-/** An appliance's settings as the values that application.conf and what it includes refer to. */
+/** Converts an appliance's settings to the values that application.conf and its included files refer to. */
 final class AkkaSettings {
     private AkkaSettings() {}
 

@@ -6,8 +6,8 @@ import java.nio.file.Path;
 import java.util.UUID;
 
 /**
- * Tells one boot of an appliance from the next: the kernel's boot id, and when pid 1 started (an appliance in a namespace
- * shares the kernel's id with others). Another agent process of the same boot has the same one.
+ * Identifies one boot of an appliance by the kernel's boot id and the start time of pid 1. The start time is needed
+ * because appliances in namespaces share a kernel. All agent processes of the same boot have the same identity.
  */
 public final class BootIdentity {
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");

@@ -23,9 +23,9 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.exec.Native;
 
 /**
- * The agent's durable folder: usable, and this agent's alone for as long as it runs. Holds a reserve of disk space, and
- * of files, that is freed before the disk is full, so that a rollback can be written: the journal is mapped into memory, and a page of it
- * that finds no room on the disk ends the process.
+ * The agent's persistent data directory, checked to be usable and locked for as long as the agent runs. It holds a
+ * reserve of disk space and inodes that is released before the disk fills up, so that a rollback can still be recorded.
+ * The journal is memory-mapped, and a page that cannot be allocated on disk kills the process.
  */
 public final class DataFolder implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(DataFolder.class);
@@ -80,7 +80,7 @@ public final class DataFolder implements AutoCloseable {
         try {
             make(folder);
             if (!HELD_BY_THIS_JVM.add(folder.toRealPath())) {
-                throw another(folder, ProcessHandle.current().pid() + " (this one)");
+                throw another(folder, ProcessHandle.current().pid() + " (this process)");
             }
         } catch (IOException e) {
             throw unusable(folder, e);
@@ -102,7 +102,7 @@ public final class DataFolder implements AutoCloseable {
             freeIfFull(folder, disk);
             full = full(folder, disk);
         } catch (IOException e) {
-            log.error("can't look for room in {}", folder, e);
+            log.error("cannot check the free space in {}", folder, e);
         }
         if (looks++ % LOOKS_A_WRITE == 0) {
             unwritable = written();
@@ -110,7 +110,7 @@ public final class DataFolder implements AutoCloseable {
         }
         Optional<String> now = unwritable.isPresent() ? unwritable : full;
         if (!now.equals(fault)) {
-            now.ifPresentOrElse(log::error, () -> log.warn("{} can be written again", folder));
+            now.ifPresentOrElse(log::error, () -> log.warn("{} is writable again", folder));
         }
         fault = now;
     }
@@ -121,10 +121,10 @@ public final class DataFolder implements AutoCloseable {
             boolean room = hasRoom(folder, disk, 2 * RESERVE_BYTES + LEAST_ROOM, 2 * RESERVE_FILES + LEAST_FILES);
             if (room && !Files.exists(folder.resolve(RESERVE))) {
                 makeReserve(folder, disk);
-                log.info("there is room in {} again, and a reserve of it", folder);
+                log.info("{} has free space again; the reserve was recreated", folder);
             }
         } catch (IOException e) {
-            log.warn("no reserve in {}: {}", folder, e.toString());
+            log.warn("cannot create the space reserve in {}: {}", folder, e.toString());
         }
     }
 
@@ -136,7 +136,7 @@ public final class DataFolder implements AutoCloseable {
         } catch (ClosedChannelException ending) {
             return unwritable;
         } catch (IOException e) {
-            return Optional.of("can't write in " + folder + " (sfo.data): " + e);
+            return Optional.of("cannot write to " + folder + " (sfo.data): " + e);
         }
     }
 
@@ -149,7 +149,7 @@ public final class DataFolder implements AutoCloseable {
     private static void freeIfFull(Path folder, FileStore disk) throws IOException {
         if (!hasRoom(folder, disk, LEAST_ROOM, LEAST_FILES) && free(folder)) {
             log.warn(
-                    "the disk of {} is full: the reserve of {} MiB and {} files is freed; make room",
+                    "the disk of {} is full: released the reserve of {} MiB and {} files; free disk space",
                     folder,
                     RESERVE_BYTES >> 20,
                     RESERVE_FILES);
@@ -197,7 +197,7 @@ public final class DataFolder implements AutoCloseable {
             freeIfFull(folder, disk);
             Optional<String> full = full(folder, disk);
             if (full.isPresent()) {
-                throw new StartRefused(full.get() + ": make room, and start it again; what is served goes on");
+                throw new StartRefused(full.get() + "; free disk space and start the agent again; running services are not affected");
             }
             channel.truncate(0);
             writePid(channel);
@@ -221,7 +221,7 @@ public final class DataFolder implements AutoCloseable {
             // a full disk is just when an agent must start, to finish what is open
             free(folder);
             log.error(
-                    "no room for a reserve of {} MiB and {} files in {}: make room",
+                    "not enough space for a reserve of {} MiB and {} files in {}; free disk space",
                     RESERVE_BYTES >> 20,
                     RESERVE_FILES,
                     folder);
@@ -254,19 +254,19 @@ public final class DataFolder implements AutoCloseable {
                 channel.close();
             }
         } catch (IOException e) {
-            log.warn("closing the lock of {}", folder, e);
+            log.warn("failed to release the lock on {}", folder, e);
         }
     }
 
     private static StartRefused another(Path folder, String pid) {
-        return new StartRefused("another agent runs in " + folder + " with pid " + pid
-                + ": end that one first, or give this one another sfo.data");
+        return new StartRefused("another agent is running in " + folder + " with pid " + pid
+                + "; stop that agent first, or set sfo.data to another directory");
     }
 
     static StartRefused unusable(Path folder, IOException e) {
         return new StartRefused(
-                "can't write in " + folder + " (sfo.data): " + e
-                        + ": make it writable for this user, make room, or name another folder",
+                "cannot write to " + folder + " (sfo.data): " + e
+                        + "; make the directory writable for this user, free disk space, or choose another directory",
                 e);
     }
 
@@ -276,7 +276,7 @@ public final class DataFolder implements AutoCloseable {
         watch.shutdown();
         try {
             if (!watch.awaitTermination(END_MILLIS, TimeUnit.MILLISECONDS)) {
-                log.warn("the disk of {} did not answer within {} ms", folder, END_MILLIS);
+                log.warn("the disk of {} did not respond within {} ms", folder, END_MILLIS);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -9,8 +9,8 @@ import sfo.agent.membership.GroupJoiner;
 import sfo.agent.membership.Membership;
 
 /**
- * {@code /user/agent}: the parent of {@code membership}, {@code joiner} and the parts' actors. If one of the first two
- * fails, the actor system ends, and the agent starts another one.
+ * {@code /user/agent}: the parent of {@code membership}, {@code joiner} and the parts' actors. If {@code membership} or
+ * {@code joiner} fails, the actor system terminates and the agent starts a new one.
  */
 final class Guardian {
     private Guardian() {}

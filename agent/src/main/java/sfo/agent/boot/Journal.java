@@ -31,9 +31,9 @@ import sfo.protocol.events.StoredEvent;
 import sfo.protocol.json.Json;
 
 /**
- * The journal's check before the actor system starts: Akka hangs on a journal that it can't open, and reads over a
- * flipped bit in silence. What is damaged is copied aside and repaired, and that is remembered; what is not ours, or is in
- * use, is left alone.
+ * Checks the journal before the actor system starts, because Akka hangs on a journal that it cannot open and silently
+ * ignores a flipped bit. A damaged journal is copied and then repaired, and the repair is recorded. A journal that
+ * belongs to another appliance or is in use is not modified.
  */
 public final class Journal {
     private static final Logger log = LoggerFactory.getLogger(Journal.class);
@@ -72,7 +72,7 @@ public final class Journal {
             journal.openAndRead();
             return journal.repaired();
         } catch (IOException e) {
-            throw new StartRefused("can't use the journal in " + journal.folder + ": " + e, e);
+            throw new StartRefused("cannot use the journal in " + journal.folder + ": " + e, e);
         }
     }
 
@@ -88,12 +88,12 @@ public final class Journal {
             boolean voted = text.endsWith(ONLY_VOTES);
             String name = voted ? text.substring(0, text.length() - ONLY_VOTES.length()) : text;
             if (!name.equals(appliance)) {
-                throw new StartRefused(folder + " is the journal of the appliance \"" + name + "\", and this one is \""
-                        + appliance + "\": correct sfo.appliance or sfo.data, or move that folder away");
+                throw new StartRefused(folder + " is the journal of the appliance \"" + name + "\", but this appliance is \""
+                        + appliance + "\": correct sfo.appliance or sfo.data, or move that directory away");
             } else if (witness && !voted) {
                 throw new StartRefused(
-                        folder + " is the journal of an appliance that may serve groups, and this agent is"
-                                + " to vote only: take witness = true away, or give it a folder of its own by sfo.data");
+                        folder + " is the journal of an appliance that may serve groups, but this agent is"
+                                + " a witness: remove witness = true, or set sfo.data to another directory");
             } else if (voted && !witness) {
                 durable(owner, owner());
             }
@@ -102,9 +102,9 @@ public final class Journal {
         Files.createDirectories(folder);
         try (DirectoryStream<Path> content = Files.newDirectoryStream(folder, p -> !p.endsWith("OWNER.new"))) {
             if (content.iterator().hasNext()) {
-                throw new StartRefused(folder + " holds files, and no OWNER says whose journal it is: if it is this"
-                        + " appliance's, then: echo " + owner().strip() + " > " + owner
-                        + "; else move that folder away");
+                throw new StartRefused(folder + " is not empty and has no OWNER file; if the journal belongs to this"
+                        + " appliance, run: echo " + owner().strip() + " > " + owner
+                        + "; otherwise move that directory away");
             }
         }
         durable(owner, owner());
@@ -159,7 +159,7 @@ public final class Journal {
                             + "); find it with: fuser -v " + folder.resolve("LOCK"),
                     e);
         }
-        return new StartRefused("can't open the journal in " + folder + ": " + message, e);
+        return new StartRefused("cannot open the journal in " + folder + ": " + message, e);
     }
 
     /** Every block, with its checksum: opening alone reads the log, not the tables. */
@@ -192,10 +192,10 @@ public final class Journal {
         String type = event.getPayload().getPayloadManifest().toStringUtf8();
         if (!known.contains(type) && !isKnown(type)) {
             throw new StartRefused("the journal in " + folder
-                    + " holds an event that this version of the agent does not"
+                    + " contains an event that this version of the agent does not"
                     + " know, \"" + type + "\" (number " + event.getSequenceNr() + " of " + event.getPersistenceId()
-                    + "): a newer one wrote it. Nothing was changed, and what is served goes on: install that version"
-                    + " again, or a newer one, and start it");
+                    + "): a newer version wrote it. No changes were made, and running services are not affected. Install that version"
+                    + " or a later one, then start the agent");
         }
         known.add(type);
     }
@@ -214,15 +214,15 @@ public final class Journal {
         Instant now = Instant.now();
         Path copy = data.resolve("journal.damaged-" + STAMP.format(now));
         log.error(
-                "the journal in {} is damaged ({}); it is copied to {} and repaired", folder, found.getMessage(), copy);
+                "the journal in {} is damaged ({}); copying it to {} and repairing it", folder, found.getMessage(), copy);
         try {
             copyFolder(folder, copy);
         } catch (IOException e) {
             remove(copy);
             throw new StartRefused(
                     "the journal in " + folder + " is damaged (" + found.getMessage()
-                            + "), and is not repaired before a copy of it is kept, which failed: " + e.getMessage()
-                            + ". Make room on the disk of " + data + ", then start again",
+                            + ") and was not repaired, because creating a safety copy failed: " + e.getMessage()
+                            + ". Free space on the disk of " + data + ", then start the agent again",
                     e);
         }
         // before the repair: a crash between the two must not make the damage look as if it had never been
@@ -239,9 +239,9 @@ public final class Journal {
             read();
         } catch (IOException | DBException e) {
             throw new StartRefused(
-                    "the journal in " + folder + " is damaged, and could not be repaired: " + e.getMessage()
-                            + ". It is kept in " + copy + ". To start with an empty one, move " + folder
-                            + " away: open operations are forgotten, and this appliance learns its groups from its peers",
+                    "the journal in " + folder + " is damaged and could not be repaired: " + e.getMessage()
+                            + ". A copy is in " + copy + ". To start with an empty journal, move " + folder
+                            + " away: unfinished operations are lost, and this appliance recovers its groups from its peers",
                     e);
         }
     }

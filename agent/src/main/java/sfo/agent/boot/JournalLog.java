@@ -13,11 +13,11 @@ import java.util.zip.CRC32C;
 import sfo.ops.exec.Durable;
 
 /**
- * A log file of LevelDB: what was written since the last table. LevelDB's own repair reads it without a look at the
- * checksums, and so takes a torn or altered event for a good one: this leaves it none.
+ * A LevelDB log file, which holds the writes since the last table. LevelDB's own repair does not verify its
+ * checksums and so accepts a partly written or altered event. This class removes such events first.
  *
- * <p>Blocks of 32 KiB, of fragments: checksum, length, kind (whole, first, middle, last), bytes. What is left of a block
- * that has no room for a header, or was never written, is zeros.
+ * <p>The file consists of 32 KiB blocks of fragments: checksum, length, type (full, first, middle, last) and data. The
+ * rest of a block is zeros if it is too small for a header or was never written.
  */
 final class JournalLog {
     private static final int BLOCK = 32 << 10;

@@ -4,10 +4,10 @@ import java.nio.file.Path;
 import java.time.Instant;
 
 /**
- * The journal was damaged and was repaired: events may be missing. Stays until an operator has seen to it: until then
- * open sagas need attention, and this appliance abstains from confirming claims.
+ * Records that the journal was damaged and repaired, so events may be missing. Until an operator acknowledges the
+ * repair, open sagas need attention and this appliance abstains from confirming claims.
  *
- * @param copy the journal as it was found
- * @param found what LevelDB said
+ * @param copy the copy of the journal from before the repair
+ * @param found the error that LevelDB reported
  */
 public record JournalRepair(Instant at, Path copy, String found) {}

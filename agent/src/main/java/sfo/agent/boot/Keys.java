@@ -37,7 +37,9 @@ import org.bouncycastle.util.io.pem.PemWriter;
 import sfo.config.load.Settings;
 import sfo.protocol.model.Names;
 
-/** Makes the keys of mutual TLS: one authority for a site, and per appliance a key and a certificate that it signs. */
+/**
+ * Creates the keys for mutual TLS: one certificate authority per site, and a key and signed certificate per appliance.
+ */
 public final class Keys {
     /** More take seconds to make, and neither side's secrets have to last. */
     private static final int BITS = 2048;
@@ -70,7 +72,7 @@ public final class Keys {
                 }
             }
         } catch (IOException | GeneralSecurityException | OperatorCreationException e) {
-            throw new StartRefused("can't make keys in " + folder + ": " + e, e);
+            throw new StartRefused("cannot create keys in " + folder + ": " + e, e);
         }
     }
 
@@ -142,7 +144,7 @@ public final class Keys {
         boolean second = Files.exists(certificate);
         if (first != second) {
             throw new StartRefused((first ? certificate : key) + " is missing, but " + (first ? key : certificate)
-                    + " exists: put the missing file back, or move the other one away to make both anew");
+                    + " exists: restore the missing file, or move the existing file away to create a new pair");
         }
         return first;
     }

@@ -10,8 +10,9 @@ import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.spi.ContextAwareBase;
 
 /**
- * One line for each event, to stderr, where the service manager picks it up. {@code SFO_LOG} and {@code SFO_LOG_AKKA} set
- * what is said: ERROR, WARN, INFO, DEBUG, TRACE. Said here, since a file of settings would bring an XML parser to each start.
+ * Configures logging: one line per event on stderr, where the service manager collects it. {@code SFO_LOG} and
+ * {@code SFO_LOG_AKKA} set the level: ERROR, WARN, INFO, DEBUG or TRACE. This is done in code because a configuration
+ * file would load an XML parser at every start.
  */
 public final class LogLines extends ContextAwareBase implements Configurator {
     private static final String LINE = "%d{\"yyyy-MM-dd'T'HH:mm:ss.SSSXXX\"} %-5level %logger{0}:"
@@ -43,7 +44,7 @@ public final class LogLines extends ContextAwareBase implements Configurator {
         if (level == null) {
             context.getLogger(LogLines.class)
                     .warn(
-                            "{} \"{}\": expected ERROR, WARN, INFO, DEBUG or TRACE; takes {}",
+                            "{} \"{}\": expected ERROR, WARN, INFO, DEBUG or TRACE; using {}",
                             variable,
                             wanted,
                             otherwise);

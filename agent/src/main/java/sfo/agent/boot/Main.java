@@ -17,26 +17,26 @@ import sfo.config.load.SettingsFile;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.model.Invalid;
 
-/** {@code sfo agent}: the words that need no running agent. */
+/** {@code sfo agent}: the commands that do not need a running agent. */
 @Command(
         name = "sfo agent",
         description =
-                "Runs the agent in the foreground, until it is told to end (SIGTERM). What is served goes on without it.",
+                "Run the agent in the foreground until it receives SIGTERM. Services keep running when the agent stops.",
         mixinStandardHelpOptions = true,
         exitCodeList = {
-            "0:ended in order",
-            "2:wrong words or settings",
-            "3:could not start, nothing touched: the message says what to do"
+            "0:Stopped cleanly",
+            "2:Invalid arguments or settings",
+            "3:Failed to start; no changes were made"
         })
 public final class Main implements Runnable {
     private static final Logger log = LoggerFactory.getLogger(Main.class);
 
-    @Option(names = "--config", paramLabel = "FILE", description = "the settings file of this appliance")
+    @Option(names = "--config", paramLabel = "FILE", description = "Settings file of this appliance.")
     private @Nullable Path config;
 
     @Option(
             names = "--witness",
-            description = "an agent that only votes, and needs no root: the settings have to say witness = true, too")
+            description = "Run as a witness, which only votes and does not need root. Requires witness = true in the settings file.")
     private boolean witness;
 
     Main() {}
@@ -66,25 +66,25 @@ public final class Main implements Runnable {
     public void run() {
         if (config == null) {
             throw new CommandLine.ParameterException(
-                    new CommandLine(this), "--config FILE is missing; an example is in sfo-example.conf");
+                    new CommandLine(this), "--config FILE is missing; for an example, see sfo-example.conf");
         }
         run(SettingsFile.load(config, witness), Parts::of);
     }
 
     @Command(
             name = "keys",
-            description = "Makes the authority and a key and certificate per appliance; keeps what exists.",
+            description = "Create a certificate authority, and a key and certificate for each appliance. Existing files are kept.",
             mixinStandardHelpOptions = true,
             footer = {"", "Example: sfo agent keys --out /root/sfo-keys a b"})
     void keys(
-            @Option(names = "--out", paramLabel = "FOLDER", required = true, description = "where to") Path out,
-            @Parameters(paramLabel = "APPLIANCE", arity = "1..*", description = "names of appliances")
+            @Option(names = "--out", paramLabel = "DIR", required = true, description = "Output directory.") Path out,
+            @Parameters(paramLabel = "APPLIANCE", arity = "1..*", description = "Appliance names.")
                     List<String> appliances) {
         Keys.make(out, appliances);
         for (String appliance : appliances) {
-            log.info("take {}.key, {}.crt and ca.crt in {} to the appliance {}", appliance, appliance, out, appliance);
+            log.info("copy {}.key, {}.crt and ca.crt from {} to appliance {}", appliance, appliance, out, appliance);
         }
-        log.info("keep {} safe and off the appliances: who has it can join", out.resolve("ca.key"));
+        log.info("keep {} safe and off the appliances: anyone who has this key can join the cluster", out.resolve("ca.key"));
     }
 
     /**
@@ -108,15 +108,15 @@ public final class Main implements Runnable {
         Agent agent = Agent.start(settings, parts.apply(settings));
         Runtime.getRuntime().addShutdownHook(new Thread(() -> end(agent), "end"));
         log.info(
-                "agent {} of {} runs{} (started in {} ms)",
+                "agent {} of {} is running{} (started in {} ms)",
                 agent.version(),
                 settings.appliance(),
-                settings.witness() ? ", and only votes" : "",
+                settings.witness() ? " as a witness" : "",
                 (System.nanoTime() - start) / 1_000_000);
         try {
             new CountDownLatch(1).await();
         } catch (InterruptedException e) {
-            log.info("interrupted: ends");
+            log.info("interrupted; stopping");
         }
     }
 

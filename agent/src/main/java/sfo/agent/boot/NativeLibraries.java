@@ -9,8 +9,8 @@ import java.util.Arrays;
 import org.fusesource.leveldbjni.JniDBFactory;
 
 /**
- * The native libraries that the agent ships, unpacked into its data folder before their owners look for them: in the temp
- * folder each kill would leave a copy behind, and a noexec one kills the JVM.
+ * Unpacks the agent's native libraries into its data directory before the libraries' own loaders run. In the temporary
+ * directory, every killed agent would leave a copy behind, and a noexec mount would kill the JVM.
  */
 final class NativeLibraries {
     private NativeLibraries() {}
@@ -48,7 +48,7 @@ final class NativeLibraries {
         try (InputStream shipped = JniDBFactory.class.getResourceAsStream(resources + name)) {
             if (shipped == null) {
                 throw new StartRefused(
-                        "this build lacks " + resources + name + ": build it again: ./mvnw -DskipTests package");
+                        "this build does not contain " + resources + name + "; to rebuild, run: ./mvnw -DskipTests package");
             }
             byte[] library = shipped.readAllBytes();
             DataFolder.make(data);
@@ -63,8 +63,8 @@ final class NativeLibraries {
             throw DataFolder.unusable(data, e);
         } catch (UnsatisfiedLinkError e) {
             throw new StartRefused(
-                    "can't load " + file + ": " + e.getMessage()
-                            + ": is that file system mounted noexec? Then give sfo.data a folder that is not, or: mount -o remount,exec",
+                    "cannot load " + file + ": " + e.getMessage()
+                            + "; if that file system is mounted noexec, set sfo.data to a directory on another one, or use: mount -o remount,exec",
                     e);
         }
     }

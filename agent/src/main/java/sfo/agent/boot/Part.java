@@ -5,9 +5,9 @@ import java.util.List;
 import sfo.protocol.peer.Hello;
 
 /**
- * Something that lives in an agent. A part outlives the actor systems, of which there may be several in a JVM, one after
- * the other: what has to survive a restart of the actor system (a step that runs, a lock) is a field of the part; what has
- * to survive the JVM is in the journal.
+ * A component of an agent. A JVM may run several actor systems in succession, and a part outlives them. State that must
+ * survive a restart of the actor system (a running step, a lock) belongs in a field of the part. State that must
+ * survive the JVM belongs in the journal.
  */
 public interface Part extends AutoCloseable {
     /** Once, when the checks have passed and before the first actor system; parts in their order. May block. */

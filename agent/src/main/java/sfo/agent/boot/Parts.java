@@ -11,7 +11,7 @@ import sfo.ops.api.NoHost;
 import sfo.ops.embedded.EmbeddedHost;
 import sfo.ops.linux.LinuxHost;
 
-/** The one place that says what an agent is made of. */
+/** The single list of the parts that make up an agent. */
 final class Parts {
     private Parts() {}
 

@@ -18,8 +18,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * PEM files. Read by the JDK alone: to load one class of a signed library, an agent would check the digests of all its
- * thousands, and keep them.
+ * Reads PEM files using only the JDK. Loading even one class of a signed library would make the agent verify the
+ * digests of thousands of classes and keep them in memory.
  */
 final class Pem {
     private static final Pattern KEY =
@@ -41,7 +41,7 @@ final class Pem {
                 }
             }
         }
-        throw new IOException(file + ": expected a private key in PKCS#8 form (-----BEGIN PRIVATE KEY-----), of kind "
+        throw new IOException(file + ": expected a private key in PKCS#8 form (-----BEGIN PRIVATE KEY-----), of type "
                 + String.join(", ", ALGORITHMS));
     }
 

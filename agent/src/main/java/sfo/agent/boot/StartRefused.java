@@ -1,6 +1,6 @@
 package sfo.agent.boot;
 
-/** The agent can't start, and nothing was changed. The message says what is wrong, where, and how to mend it. */
+/** The agent cannot start, and no changes were made. The message says what is wrong, where, and how to fix it. */
 public final class StartRefused extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

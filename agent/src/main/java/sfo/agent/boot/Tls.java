@@ -27,9 +27,9 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
 import sfo.config.load.Settings;
 
-/** This appliance's side of mutual TLS. */
+/** This appliance's configuration for mutual TLS. */
 public final class Tls {
-    private static final String MEND = "; make a matching set with: sfo agent keys --out FOLDER APPLIANCE…";
+    private static final String MEND = "; to create a matching set, run: sfo agent keys --out DIR APPLIANCE…";
 
     private Tls() {}
 
@@ -65,7 +65,7 @@ public final class Tls {
         String owner = commonName(certificate);
         if (!owner.equals(appliance)) {
             throw new StartRefused(
-                    files.certificate() + " is the certificate of \"" + owner + "\", and this appliance is \""
+                    files.certificate() + " is the certificate of \"" + owner + "\", but this appliance is \""
                             + appliance + "\": correct sfo.appliance or sfo.tls in the settings file");
         }
     }
@@ -90,7 +90,7 @@ public final class Tls {
                     null);
             return context;
         } catch (IOException | GeneralSecurityException e) {
-            throw new StartRefused("can't use the keys in " + files + ": " + e.getMessage(), e);
+            throw new StartRefused("cannot use the keys in " + files + ": " + e.getMessage(), e);
         }
     }
 
@@ -124,17 +124,17 @@ public final class Tls {
         } catch (NoSuchFileException e) {
             throw new StartRefused(file + " does not exist" + MEND, e);
         } catch (IOException e) {
-            throw new StartRefused("can't use " + file + ": " + e.getMessage() + MEND, e);
+            throw new StartRefused("cannot use " + file + ": " + e.getMessage() + MEND, e);
         }
     }
 
     private static void notForOthers(Path key) {
         try {
             if (Files.getPosixFilePermissions(key).contains(PosixFilePermission.OTHERS_READ)) {
-                throw new StartRefused(key + " can be read by every user of this host: chmod 600 " + key);
+                throw new StartRefused(key + " is readable by every user of this host; run: chmod 600 " + key);
             }
         } catch (IOException e) {
-            throw new StartRefused("can't read the permissions of " + key + ": " + e, e);
+            throw new StartRefused("cannot read the permissions of " + key + ": " + e, e);
         }
     }
 
@@ -158,12 +158,12 @@ public final class Tls {
             certificate.checkValidity();
         } catch (CertificateNotYetValidException e) {
             throw new StartRefused(
-                    file + " is valid only from " + certificate.getNotBefore().toInstant()
-                            + ": is this appliance's clock right?",
+                    file + " is not valid before " + certificate.getNotBefore().toInstant()
+                            + "; check this appliance's clock",
                     e);
         } catch (CertificateException e) {
             throw new StartRefused(
-                    file + " ended on " + certificate.getNotAfter().toInstant() + ": move it away" + MEND, e);
+                    file + " expired on " + certificate.getNotAfter().toInstant() + ": move it away" + MEND, e);
         }
     }
 
@@ -228,7 +228,7 @@ public final class Tls {
         private static void member(X509Certificate certificate) throws CertificateException {
             if (!isMember(certificate)) {
                 throw new CertificateException(
-                        "no certificate of a member: the name " + Settings.Tls.MEMBER + " is not in it");
+                        "not a member certificate: the name " + Settings.Tls.MEMBER + " is missing");
             }
         }
     }

@@ -8,10 +8,10 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Where an agent of a lab has its things, and the settings that say so.
+ * The file locations of a lab agent, and the settings file that refers to them.
  *
- * @param home the appliance's folder
- * @param run what does not outlive a boot, as the agent sees it
+ * @param home the appliance's directory
+ * @param run the directory for files that do not survive a reboot, as the agent sees it
  */
 record AgentFiles(String appliance, Path home, Path run) {
     /** How an agent is reached, and on which address it mirrors. */

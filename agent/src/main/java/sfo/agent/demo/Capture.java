@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /**
- * Frames as the switch sees them on all its ports, also on those that come and go, one line each: time, port, direction,
- * source MAC, and what tcpdump makes of it.
+ * Captures frames on all ports of the switch, including ports that are added or removed during the capture. Each frame
+ * is one line: time, port, direction, source MAC and tcpdump's decoding.
  */
 public final class Capture implements AutoCloseable {
     private final Process process;
@@ -33,7 +33,7 @@ public final class Capture implements AutoCloseable {
         try {
             if (!capture.listening.await(10, TimeUnit.SECONDS) || !process.isAlive()) {
                 capture.close();
-                throw new IOException("tcpdump does not listen with filter \"" + filter + "\": " + capture.lines());
+                throw new IOException("tcpdump failed to start with filter \"" + filter + "\": " + capture.lines());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -55,7 +55,7 @@ public final class Capture implements AutoCloseable {
                             }
                         }
                     } catch (IOException e) {
-                        add("the capture broke off: " + e);
+                        add("the capture was interrupted: " + e);
                     }
                     listening.countDown();
                 },

@@ -18,7 +18,7 @@ import sfo.ops.exec.Exec;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Frame;
 
-/** Types {@code sfo} without a client's process: for what is asked again and again, beside what is measured. */
+/** Runs {@code sfo} commands without starting a client process. Used for polling while a measurement is running. */
 public final class ControlSocket {
     private static final int WIDTH = 120;
 
@@ -49,7 +49,7 @@ public final class ControlSocket {
                     return new Exec.Output((int) frame.number(Frame.EXIT, -1), out.toString(), err.toString());
                 }
             }
-            err.append("the agent ended the connection");
+            err.append("the agent closed the connection");
         } catch (IOException e) {
             err.append(e);
         }

@@ -17,16 +17,16 @@ import sfo.protocol.json.Json;
         name = "sfo demo",
         mixinStandardHelpOptions = true,
         description = {
-            "A group on this machine: serves, has the power of its appliance cut, fails over, and goes back.",
-            "Prints what happens, with times, and what the clients saw. Leaves nothing behind."
+            "Run a group on this machine, cut the power of its active appliance, fail over, and fail back.",
+            "Prints a timeline and the outage that the clients saw, then cleans up."
         },
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {
-            "0:no acknowledged write was lost, and the survivor's host ended as it began",
-            "1:it did not; the output says what",
-            "2:wrong words",
-            "3:this machine can't do that mode; nothing touched",
-            "130:Ctrl-C"
+            "0:No acknowledged write was lost, and the standby returned to its original state",
+            "1:The demo failed; see the output",
+            "2:Invalid arguments",
+            "3:This machine does not support the requested mode; no changes were made",
+            "130:Interrupted (Ctrl-C)"
         },
         footer = {"", "Examples:", "  sfo demo", "  sfo demo --mode embedded --json"})
 public final class Demo implements Callable<Integer> {
@@ -39,14 +39,14 @@ public final class Demo implements Callable<Integer> {
             names = "--mode",
             paramLabel = "namespaces|embedded",
             description =
-                    "namespaces: real mirrors, Samba and NFS-Ganesha on appliances made of namespaces; needs root."
-                            + " embedded: the same as files below one folder. By default what this machine allows.")
+                    "namespaces: real mirrors, Samba and NFS-Ganesha on appliances in Linux namespaces; requires root."
+                            + " embedded: simulated with files in one directory. Default: namespaces if this machine supports it.")
     private @Nullable Mode mode;
 
-    @Option(names = "--json", description = "The figures as JSON on the last line.")
+    @Option(names = "--json", description = "Print the results as JSON on the last line.")
     private boolean json;
 
-    @Option(names = "--keep", description = "Leave the folder with settings, logs and volumes in place, and say where.")
+    @Option(names = "--keep", description = "Keep the directory with the settings, logs and volumes, and print its path.")
     private boolean keep;
 
     @Option(
@@ -92,7 +92,7 @@ public final class Demo implements Callable<Integer> {
             Figures figures;
             try (Lab lab = namespaces ? NamespaceLab.make(keep) : EmbeddedLab.make(keep)) {
                 lab.closeAtExit();
-                say("everything lies in " + lab.folder() + (keep ? ", and is kept" : ""));
+                say("working directory: " + lab.folder() + (keep ? " (kept after the demo)" : ""));
                 figures = new Story(lab, String.valueOf(mode), this::say).tell();
             }
             out.println();

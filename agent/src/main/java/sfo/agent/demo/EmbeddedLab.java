@@ -19,7 +19,10 @@ import sfo.ops.embedded.World;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.Share;
 
-/** The embedded adapters: appliances are folders of one world, their agents processes of their own. Needs no rights. */
+/**
+ * A lab on the embedded adapters. Each appliance is a directory of one simulated world, and each agent is a separate
+ * process. Needs no privileges.
+ */
 public final class EmbeddedLab implements Lab {
     private final LabFolder folder;
     private final Programs programs;
@@ -88,7 +91,7 @@ public final class EmbeddedLab implements Lab {
     @Override
     public synchronized void powerOn(String appliance) throws IOException {
         if (world.power(appliance).on()) {
-            throw new IllegalStateException("appliance " + appliance + " has power already");
+            throw new IllegalStateException("appliance " + appliance + " is already powered on");
         }
         startAgent(appliance);
     }
@@ -102,7 +105,7 @@ public final class EmbeddedLab implements Lab {
     @Override
     public synchronized void startAgent(String appliance) throws IOException {
         if (agentRuns(appliance)) {
-            throw new IllegalStateException("the agent of " + appliance + " runs already");
+            throw new IllegalStateException("the agent of " + appliance + " is already running");
         }
         AgentFiles files = files(appliance);
         List<String> argv = programs.agent(Tethered.class.getName(), files.settings(), files.temporary());
@@ -120,11 +123,11 @@ public final class EmbeddedLab implements Lab {
         agent.destroyForcibly();
         try {
             if (!agent.waitFor(10, TimeUnit.SECONDS)) {
-                throw new IOException("the agent of " + appliance + " (process " + agent.pid() + ") can't be killed");
+                throw new IOException("the agent of " + appliance + " (process " + agent.pid() + ") cannot be killed");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException("interrupted while the agent of " + appliance + " was killed", e);
+            throw new IOException("interrupted while the agent of " + appliance + " was being killed", e);
         }
     }
 

@@ -6,15 +6,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a demo measured; times in milliseconds, as the operator and the clients saw them.
+ * The results of a demo. Times are in milliseconds, as seen by the operator and the clients.
  *
- * @param failoverMs from sending the command to its end
- * @param clientOutageMs from sending the command to the first good I/O of the first client, with its file still open
- * @param outageSinceCutMs the longest gap of that client around the failover: it began with the power cut
- * @param undoOutageMs the longest gap of that client around the undo
- * @param clients by client: from sending the failover to its first good I/O
- * @param undoClients by client: the longest gap around the undo
- * @param differences what was not equal to the checkpoint
+ * @param failoverMs from sending the command to its completion
+ * @param clientOutageMs from sending the command to the first successful I/O of the first client, whose file stays open
+ * @param outageSinceCutMs that client's longest I/O pause around the failover, which begins with the power cut
+ * @param undoOutageMs that client's longest I/O pause around the undo
+ * @param clients per client, the time from sending the failover command to its first successful I/O
+ * @param undoClients per client, the longest I/O pause around the undo
+ * @param differences the differences from the checkpoint
  */
 public record Figures(
         String mode,
@@ -38,14 +38,19 @@ public record Figures(
 
     String table() {
         StringBuilder table = new StringBuilder();
-        line(table, "failover, command to its end", failoverMs + " ms");
-        clients.forEach((client, ms) -> line(table, "  command to first good I/O: " + client, ms + " ms"));
-        line(table, "  longest gap, from the power cut on", outageSinceCutMs + " ms");
-        line(table, "undo, command to its end", undoMs + " ms");
-        undoClients.forEach((client, ms) -> line(table, "  longest gap: " + client, ms + " ms"));
+        line(table, "failover duration", failoverMs + " ms");
+        clients.forEach((client, ms) -> line(table, "  time to first successful I/O: " + label(client), ms + " ms"));
+        line(table, "  longest I/O pause, including the power cut", outageSinceCutMs + " ms");
+        line(table, "undo duration", undoMs + " ms");
+        undoClients.forEach((client, ms) -> line(table, "  longest I/O pause: " + label(client), ms + " ms"));
         line(table, "writes acknowledged / lost", acknowledgedWrites + " / " + lostWrites);
-        line(table, "survivor's host equal to before", checkpointEqual ? "yes" : "NO");
+        line(table, "standby returned to its original state", checkpointEqual ? "yes" : "NO");
         return table.toString();
+    }
+
+    /** A client's name for display. The name itself is a key in the JSON output and must not change. */
+    static String label(String client) {
+        return client.replace("open since before", "kept open");
     }
 
     private static void line(StringBuilder table, String what, String value) {

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import sfo.ops.exec.Exec;
 import sfo.protocol.json.Json;
 
-/** What is true of a host, asked of the host's own tools; and the comparison of two such dumps, item by item. */
+/** Dumps the state of a host using the host's own tools, and compares two dumps item by item. */
 public final class HostDump {
     /** Members of {@code ip -j} that count or number things, and so differ without a difference. */
     private static final Set<String> COUNTED = Set.of(

@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** When each good I/O of a client ended, on {@link System#nanoTime()}'s clock, in order; and its latest error. */
+/**
+ * A client's latest error, and the completion times of its successful I/Os, in order, on the {@link System#nanoTime()}
+ * clock.
+ */
 public final class IoLog {
     private final List<Long> good = new ArrayList<>();
     private Optional<String> error = Optional.empty();

@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** A disk of an iSCSI target. */
+/** A client that keeps a LUN of an iSCSI target open. */
 final class IscsiHandle extends QemuHandle {
     private final String url;
 

@@ -10,9 +10,10 @@ import java.util.stream.Stream;
 import sfo.ops.exec.Exec;
 
 /**
- * Two appliances, {@code a} and {@code b}, and a client on this machine, for the demo and for scenarios. Each appliance
- * has a folder that outlives its power cuts, with the agent's settings, data and log. Closing takes everything away, and
- * so do Ctrl-C and, at the latest when another lab is made, the death of this process. Not for use by several threads.
+ * Two appliances, {@code a} and {@code b}, and a client on this machine, for the demo and for scenario tests. Each
+ * appliance has a directory that survives power cuts and holds the agent's settings, data and log. Closing the lab or
+ * pressing Ctrl-C removes everything. If this process dies, its lab is removed at the latest when the next lab is
+ * created. Not thread-safe.
  */
 public interface Lab extends AutoCloseable {
     List<String> APPLIANCES = List.of("a", "b");

@@ -16,8 +16,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
- * A lab's folder, named uniquely. It records who owns it and which processes belong to it, each with the time when it
- * started, so that what a killed lab left behind is found and removed, and nothing else ever is.
+ * A lab's uniquely named directory. It records its owner and the lab's processes, each with its start time, so that the
+ * leftovers of a killed lab, and nothing else, can be found and removed.
  */
 final class LabFolder implements AutoCloseable {
     private static final String PREFIX = "sfo-lab-";
@@ -83,7 +83,7 @@ final class LabFolder implements AutoCloseable {
                 Optional<String> owner = read(folder.resolve(OWNER));
                 // without an owner it is just being made, or not ours
                 if (owner.isPresent() && alive(owner.get()).isEmpty()) {
-                    System.err.println("removing what a lab that was killed left in " + folder);
+                    System.err.println("removing the leftovers of a killed lab in " + folder);
                     new LabFolder(folder, false).close();
                 }
             }
@@ -156,7 +156,7 @@ final class LabFolder implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (java.util.concurrent.ExecutionException | java.util.concurrent.TimeoutException e) {
-            System.err.println("process " + process.pid() + " of a lab can't be ended: " + e);
+            System.err.println("cannot stop lab process " + process.pid() + ": " + e);
         }
     }
 }

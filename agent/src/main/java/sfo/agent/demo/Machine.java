@@ -12,7 +12,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 
-/** What this machine can do for a lab in namespaces, and how what it lacks is got. */
+/** Checks whether this machine can run a lab in namespaces, and installs missing packages. */
 public final class Machine {
     private static final Exec EXEC = new Exec();
 
@@ -48,10 +48,10 @@ public final class Machine {
                 return Optional.of("namespaces need root, and the current user id is " + uid);
             }
             if (!Files.exists(Path.of("/dev/fuse"))) {
-                return Optional.of("there is no /dev/fuse");
+                return Optional.of("/dev/fuse does not exist");
             }
             if (Exec.find("unshare").isEmpty()) {
-                return Optional.of("there is no unshare");
+                return Optional.of("unshare is not installed");
             }
             Exec.Output output = EXEC.run(
                     Call.within(Duration.ofSeconds(10)),

@@ -18,9 +18,9 @@ import sfo.agent.boot.Keys;
 import sfo.ops.exec.Exec;
 
 /**
- * The real adapters, on appliances in namespaces. A switch with two bridges, front 10.77.0.0/24 and storage 10.78.0.0/24,
- * whose own addresses, .254, are the witnesses; the appliances are .11 and .12, and so on, on both, the client is .50. Needs
- * root. The agent of one that is called w only votes.
+ * A lab on the real adapters, with appliances in namespaces. Requires root. A switch has two bridges: front
+ * (10.77.0.0/24) and storage (10.78.0.0/24). The bridges' own addresses, .254, are the witnesses. The appliances are
+ * .11, .12 and so on in both networks, and the client is .50. An appliance named w runs an agent that only votes.
  */
 public final class NamespaceLab implements Lab {
     public static final String WITNESS = "w";
@@ -183,7 +183,7 @@ public final class NamespaceLab implements Lab {
         AgentFiles files = files(appliance);
         Sandbox before = appliances.get(appliance);
         if (before != null && before.hasPower()) {
-            throw new IllegalStateException("appliance " + appliance + " has power already");
+            throw new IllegalStateException("appliance " + appliance + " is already powered on");
         }
         List<String> binds = new ArrayList<>();
         for (String own : OWN) {
@@ -262,12 +262,12 @@ public final class NamespaceLab implements Lab {
                 nsenter.children().forEach(ProcessHandle::destroyForcibly);
                 if (System.nanoTime() > deadline) {
                     throw new IOException(
-                            "the agent of " + appliance + " (child of process " + nsenter.pid() + ") can't be killed");
+                            "the agent of " + appliance + " (child of process " + nsenter.pid() + ") cannot be killed");
                 }
             } while (!nsenter.waitFor(20, TimeUnit.MILLISECONDS));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException("interrupted while the agent of " + appliance + " was killed", e);
+            throw new IOException("interrupted while the agent of " + appliance + " was being killed", e);
         }
     }
 
@@ -378,7 +378,7 @@ public final class NamespaceLab implements Lab {
         files(appliance);
         @Nullable Sandbox sandbox = appliances.get(appliance);
         if (sandbox == null) {
-            throw new IllegalStateException("appliance " + appliance + " was never switched on");
+            throw new IllegalStateException("appliance " + appliance + " was never powered on");
         }
         return sandbox;
     }

@@ -18,8 +18,9 @@ import java.util.stream.Collectors;
 import sfo.ops.exec.Exec;
 
 /**
- * Clients that come anew: each second a stock client connects, puts a record under a new name and gets it back. One that
- * does not succeed within 2 s gives up; meanwhile the next ones try: as few as leave a small machine the time to answer them.
+ * A workload of new connections. Every second, a standard client connects, writes a record under a new name and reads
+ * it back. An attempt is abandoned after 2 s, and later attempts run meanwhile. The number of concurrent attempts is
+ * kept low enough for a small machine to serve them.
  */
 final class NewConnections implements Workload {
     private static final long PACE_MILLIS = 1000;
@@ -125,7 +126,7 @@ final class NewConnections implements Workload {
         try {
             if (!log.awaitAfter(begin, Duration.ofSeconds(30))) {
                 throw new IOException(
-                        name + ": no good I/O in 30 s: " + log.lastError().orElse("nothing came back"));
+                        name + ": no successful I/O in 30 s: " + log.lastError().orElse("no response"));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -146,13 +147,13 @@ final class NewConnections implements Workload {
             for (List<String> argv : words.putAndGet(local, file(number))) {
                 Exec.Output output = client.run(LIMIT, argv, "");
                 if (!output.ok()) {
-                    throw new IOException(argv.get(0) + " ended with " + output.exit() + ": "
+                    throw new IOException(argv.get(0) + " exited with " + output.exit() + ": "
                             + (output.err() + output.out()).strip());
                 }
                 back = output.out();
             }
             if (!back.contains(new String(record, java.nio.charset.StandardCharsets.US_ASCII))) {
-                throw new IOException("record " + number + " reads back as another one: " + back);
+                throw new IOException("record " + number + " was read back with different content: " + back);
             }
             acknowledged.add(number);
             log.good(System.nanoTime());
@@ -201,7 +202,7 @@ final class NewConnections implements Workload {
         }
         for (long number : numbers) {
             if (!Arrays.equals(read(copies.resolve(file(number))), Records.of(seed, number))) {
-                lost.add(name + ": " + file(number) + " is not there as written; last error: " + errors);
+                lost.add(name + ": " + file(number) + " is missing or damaged; last error: " + errors);
             }
         }
         return new Verdict(numbers.size(), lost);

@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** A file of an NFSv3 export. */
+/** A client that keeps a file of an NFSv3 export open. */
 final class NfsHandle extends QemuHandle {
     private static final String SIZE = "32M";
 

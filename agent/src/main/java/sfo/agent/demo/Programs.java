@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** The product's own programs, run by the JVM and the classes that run this one. */
+/** Runs the product's own programs with the same JVM and class path as this process. */
 public final class Programs {
     static final String AGENT = "sfo.agent.boot.Main";
     static final String CLIENT = "sfo.protocol.control.Client";

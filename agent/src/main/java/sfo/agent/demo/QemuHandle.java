@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 import sfo.ops.exec.Exec;
 
 /**
- * A stock client with something open from before the power cut: one {@code qemu-io} that is told what to do through its
- * standard input. Its library reconnects by itself, as a kernel's mount does.
+ * A standard client that keeps a file or LUN open across the power cut: one {@code qemu-io} process, controlled through
+ * its standard input. Its library reconnects automatically, as a kernel mount does.
  */
 abstract class QemuHandle extends RecordWriter {
     private static final String PROMPT = "qemu-io> ";
@@ -111,7 +111,7 @@ abstract class QemuHandle extends RecordWriter {
             while (said.length() < PROMPT.length() || said.lastIndexOf(PROMPT) != said.length() - PROMPT.length()) {
                 int n = out.read(piece);
                 if (n < 0) {
-                    throw new IOException("qemu-io " + url + " ended: " + said);
+                    throw new IOException("qemu-io " + url + " exited: " + said);
                 }
                 said.append(new String(piece, 0, n, StandardCharsets.ISO_8859_1));
             }
@@ -133,7 +133,7 @@ abstract class QemuHandle extends RecordWriter {
         argv.add(copy.toString());
         Exec.Output output = client.run(Duration.ofSeconds(60), argv, "");
         if (!output.ok()) {
-            throw new IOException(String.join(" ", argv) + " ended with " + output.exit() + ": " + output.err());
+            throw new IOException(String.join(" ", argv) + " exited with " + output.exit() + ": " + output.err());
         }
         return Files.readAllBytes(copy);
     }

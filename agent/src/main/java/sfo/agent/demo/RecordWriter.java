@@ -10,9 +10,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A client with one file open all the time: at its pace it writes the next record, has it flushed, and reads it back. Only
- * then it counts as acknowledged: where a server dies between write and flush, NFSv3 has the client send the data again
- * (the write verifier has changed), and not every stock client library does.
+ * A client that keeps one file open. At a set pace, it writes the next record, flushes it and reads it back. Only then
+ * does the record count as acknowledged: if a server dies between write and flush, NFSv3 requires the client to resend
+ * the data (the write verifier has changed), and not every standard client library does so.
  */
 abstract class RecordWriter implements Workload {
     static final Duration PACE = Duration.ofMillis(10);
@@ -62,7 +62,7 @@ abstract class RecordWriter implements Workload {
         try {
             if (!log.awaitAfter(begin, Duration.ofSeconds(30))) {
                 throw new IOException(
-                        name + ": no good I/O in 30 s: " + log.lastError().orElse("nothing came back"));
+                        name + ": no successful I/O in 30 s: " + log.lastError().orElse("no response"));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -81,7 +81,7 @@ abstract class RecordWriter implements Workload {
                     acknowledged.add(number);
                     log.good(System.nanoTime());
                 } else {
-                    log.failed("record " + number + " reads back as another one");
+                    log.failed("record " + number + " was read back with different content");
                 }
             } catch (IOException e) {
                 log.failed(String.valueOf(e.getMessage()));
@@ -111,7 +111,7 @@ abstract class RecordWriter implements Workload {
             int to = from + Records.BYTES;
             byte[] there = to <= all.length ? Arrays.copyOfRange(all, from, to) : new byte[0];
             if (!Arrays.equals(there, Records.of(seed, number))) {
-                lost.add(name + ": record " + number + (to <= all.length ? " is damaged" : " is not there"));
+                lost.add(name + ": record " + number + (to <= all.length ? " is damaged" : " is missing"));
             }
         }
         return new Verdict(numbers.size(), lost);

@@ -18,8 +18,8 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 
 /**
- * A machine made of namespaces: processes, mounts, network, name and IPC of its own, all of them unnamed, so that the
- * death of its process 1 is a power cut: every process, mount, loop device and NIC of it is gone.
+ * A simulated machine with its own process, mount, network, UTS and IPC namespaces. All of them are unnamed, so killing
+ * its process 1 acts as a power cut: all its processes, mounts, loop devices and NICs disappear.
  */
 final class Sandbox {
     private static final Exec EXEC = new Exec();
@@ -52,7 +52,7 @@ final class Sandbox {
         ProcessHandle init = process.children().findFirst().orElse(process.toHandle());
         if (!said.equals("ready") || init.equals(process.toHandle())) {
             process.destroyForcibly();
-            throw new IOException("appliance " + name + " does not start in namespaces: see " + log);
+            throw new IOException("appliance " + name + " failed to start in namespaces; see " + log);
         }
         lab.owns(init);
         return new Sandbox(name, process, init);
@@ -61,7 +61,7 @@ final class Sandbox {
     private static String script() throws IOException {
         try (InputStream in = Sandbox.class.getResourceAsStream("appliance.sh")) {
             if (in == null) {
-                throw new IOException("appliance.sh is missing beside " + Sandbox.class + ": build the agent again");
+                throw new IOException("appliance.sh is missing beside " + Sandbox.class + "; rebuild the agent");
             }
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }
@@ -89,7 +89,7 @@ final class Sandbox {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted while an appliance was starting", e);
         } catch (ExecutionException | TimeoutException e) {
-            throw new IOException("no word from an appliance in " + READY_SECONDS + " s, see " + log, e);
+            throw new IOException("an appliance did not start within " + READY_SECONDS + " s; see " + log, e);
         }
     }
 
@@ -154,11 +154,11 @@ final class Sandbox {
         init.destroyForcibly();
         try {
             if (!unshare.waitFor(10, TimeUnit.SECONDS)) {
-                throw new IOException("appliance " + name + " (process " + pid() + ") can't be killed");
+                throw new IOException("appliance " + name + " (process " + pid() + ") cannot be killed");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException("interrupted while the power of " + name + " was cut", e);
+            throw new IOException("interrupted while the power of " + name + " was being cut", e);
         }
     }
 }

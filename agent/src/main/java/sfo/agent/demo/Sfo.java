@@ -13,7 +13,7 @@ import java.util.function.Predicate;
 import sfo.ops.exec.Exec;
 import sfo.protocol.json.Json;
 
-/** The operator of a lab: types {@code sfo}, reads what comes back. */
+/** Runs {@code sfo} commands on the appliances of a lab, as an operator would, and reads their output. */
 public final class Sfo {
     private static final Duration LIMIT = Duration.ofSeconds(90);
     private static final long LOG_LINES = 25;
@@ -28,7 +28,7 @@ public final class Sfo {
     public String must(String appliance, String... words) throws IOException {
         Exec.Output output = type(appliance, List.of(words));
         if (!output.ok()) {
-            throw new IOException("on " + appliance + ", sfo " + String.join(" ", words) + " ended with "
+            throw new IOException("on " + appliance + ", sfo " + String.join(" ", words) + " exited with "
                     + output.exit() + ":\n" + (output.out() + output.err()).strip() + "\n" + endOfLog(appliance));
         }
         return output.out();
@@ -76,7 +76,7 @@ public final class Sfo {
 
     private static String shortened(IOException e) {
         String message = String.valueOf(e.getMessage());
-        return message.contains("time ran out") ? "no end after " + LIMIT.toSeconds() + " s" : message;
+        return message.contains("time ran out") ? "timed out after " + LIMIT.toSeconds() + " s" : message;
     }
 
     /** The members and groups, as {@code sfo status --json} shows them; missing while the agent does not answer. */
@@ -86,7 +86,7 @@ public final class Sfo {
             JsonNode node = output.ok() ? Json.MAPPER.readTree(output.out()) : MissingNode.getInstance();
             return node.has("body") ? node.get("body") : node;
         } catch (JsonProcessingException e) {
-            throw new IOException("sfo status --json is no JSON: " + output.out(), e);
+            throw new IOException("sfo status --json did not return JSON: " + output.out(), e);
         }
     }
 
@@ -97,11 +97,11 @@ public final class Sfo {
         JsonNode last = status(appliance);
         while (!wanted.test(last)) {
             if (System.nanoTime() > deadline) {
-                throw new IOException("on " + appliance + ", not within " + limit.toSeconds() + " s: " + what
-                        + "; its status: " + last + "\n" + endOfLog(appliance));
+                throw new IOException("on " + appliance + ", timed out after " + limit.toSeconds() + " s waiting until " + what
+                        + "; status: " + last + "\n" + endOfLog(appliance));
             }
             if (!lab.agentRuns(appliance)) {
-                throw new IOException("the agent of " + appliance + " has ended\n" + endOfLog(appliance));
+                throw new IOException("the agent of " + appliance + " has exited\n" + endOfLog(appliance));
             }
             pause(asked, what);
             asked = System.nanoTime();
@@ -143,7 +143,7 @@ public final class Sfo {
     /** Until one has all of the lab's volumes, and the other everything that it writes. */
     public void awaitMirrors(String primary, String secondary, Duration limit) throws IOException {
         await(primary, primary + " serves and mirrors", limit, s -> replicating(s, "PRIMARY"));
-        await(secondary, secondary + " has every write", limit, s -> replicating(s, "SECONDARY"));
+        await(secondary, secondary + " is up to date", limit, s -> replicating(s, "SECONDARY"));
     }
 
     /** Every mirror of the lab's group is replicating, and this side has that role. */
@@ -161,7 +161,7 @@ public final class Sfo {
             return "(no log of " + appliance + ")";
         }
         List<String> lines = Files.readAllLines(lab.log(appliance));
-        return "the end of " + lab.log(appliance) + ":\n  "
+        return "last lines of " + lab.log(appliance) + ":\n  "
                 + String.join("\n  ", lines.subList((int) Math.max(0, lines.size() - LOG_LINES), lines.size()));
     }
 }

@@ -12,7 +12,9 @@ import java.util.NavigableSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** What the demo shows: a group that serves, a power cut, the failover, the return, the undo; measured by its clients. */
+/**
+ * The demo scenario, measured by its clients: serve a group, cut the power, fail over, restart the appliance, and undo.
+ */
 final class Story {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     /** Generous: two JVMs on a machine that may do much else. */
@@ -40,7 +42,7 @@ final class Story {
             NavigableMap<String, NavigableSet<String>> before = lab.dump("b");
             long cut = System.nanoTime();
             lab.cutPower("a");
-            say.accept("power of a cut: its processes, mounts and NICs are gone after " + since(cut) + " ms");
+            say.accept("cut the power of appliance a; its processes, mounts and NICs were gone after " + since(cut) + " ms");
             pause(Duration.ofSeconds(1).minusNanos(System.nanoTime() - cut));
 
             long failover = System.nanoTime();
@@ -49,8 +51,8 @@ final class Story {
             Map<String, Long> firstGood = firstGood(failover);
             long outage = first(firstGood);
             long sinceCut = clients.get(0).log().longestGap(cut).toMillis();
-            say.accept("clients go on: " + outage + " ms after the command, " + sinceCut
-                    + " ms after the last good I/O before the power cut");
+            say.accept("client I/O resumed " + outage + " ms after the command, " + sinceCut
+                    + " ms after the last successful I/O before the power cut");
 
             comeBack();
             long undo = System.nanoTime();
@@ -58,13 +60,13 @@ final class Story {
             long undoMs = since(undo);
             firstGood(System.nanoTime());
             pause(RUN);
-            sfo.await("b", "b mirrors for a again", LIMIT, status -> Sfo.replicating(status, "SECONDARY"));
+            sfo.await("b", "b is the standby again", LIMIT, status -> Sfo.replicating(status, "SECONDARY"));
             Map<String, Long> undoGaps = new LinkedHashMap<>();
             clients.forEach(c -> undoGaps.put(c.name(), c.log().longestGap(undo).toMillis()));
-            say.accept("a serves again; clients waited " + first(undoGaps) + " ms");
+            say.accept("appliance a is active again; client I/O paused for " + first(undoGaps) + " ms");
 
             List<String> differences = HostDump.differences(before, lab.dump("b"));
-            differences.forEach(difference -> say.accept("not as before on b: " + difference));
+            differences.forEach(difference -> say.accept("appliance b differs from its original state: " + difference));
             Workload.Verdict verdict = verify();
             return new Figures(
                     mode,
@@ -85,24 +87,24 @@ final class Story {
     }
 
     private void serve() throws IOException {
-        say.accept("switching on a and b in " + lab.folder());
+        say.accept("powering on appliances a and b in " + lab.folder());
         for (String appliance : Lab.APPLIANCES) {
             lab.powerOn(appliance);
         }
         for (String appliance : Lab.APPLIANCES) {
             sfo.await(appliance, "both agents are up", START, Sfo::allUp);
         }
-        say.accept("both agents are up and know one another");
+        say.accept("both agents are up and connected");
         for (List<String> words : lab.served()) {
             type("a", words.toArray(String[]::new));
         }
-        sfo.await("a", "a serves and mirrors to b", LIMIT, status -> Sfo.replicating(status, "PRIMARY"));
-        sfo.await("b", "b has every write", LIMIT, status -> Sfo.replicating(status, "SECONDARY"));
-        say.accept("a serves at " + Lab.ADDRESS + ", b has every write");
+        sfo.await("a", "a is active and replicates to b", LIMIT, status -> Sfo.replicating(status, "PRIMARY"));
+        sfo.await("b", "b is up to date", LIMIT, status -> Sfo.replicating(status, "SECONDARY"));
+        say.accept("appliance a is active on " + Lab.ADDRESS + "; standby b is up to date");
         for (Workload client : lab.clients()) {
             clients.add(client);
             client.start();
-            say.accept("client at work: " + client.name());
+            say.accept("client started: " + Figures.label(client.name()));
         }
         pause(RUN);
     }
@@ -113,16 +115,16 @@ final class Story {
         lab.powerOn("a");
         sfo.await("a", "a knows the group", START, status -> !Sfo.group(status).isMissingNode());
         JsonNode seen = Sfo.group(sfo.status("a"));
-        say.accept("a is back after " + since(on) + " ms and stands by"
-                + (seen.path("servedHere").asBoolean() ? ": NO, it serves too" : ""));
+        say.accept("appliance a is back after " + since(on) + " ms"
+                + (seen.path("servedHere").asBoolean() ? ", but is ALSO ACTIVE" : " as the standby"));
         if (seen.path("servedHere").asBoolean()) {
-            throw new IOException("a serves the group although b holds it: " + seen);
+            throw new IOException("appliance a is serving the group although b is the active appliance: " + seen);
         }
-        sfo.await("b", "b mirrors back to a", LIMIT, status -> Sfo.replicating(status, "PRIMARY"));
-        sfo.await("a", "a has every write of b", LIMIT, status -> Sfo.replicating(status, "SECONDARY"));
-        say.accept("a has every write again after " + since(on) + " ms");
+        sfo.await("b", "b replicates to a", LIMIT, status -> Sfo.replicating(status, "PRIMARY"));
+        sfo.await("a", "a is up to date", LIMIT, status -> Sfo.replicating(status, "SECONDARY"));
+        say.accept("appliance a is up to date after " + since(on) + " ms");
         sfo.awaitDone("b", LIMIT, "undo", Lab.GROUP, "--dry-run");
-        say.accept("a is ready to serve again after " + since(on) + " ms");
+        say.accept("appliance a is ready for failback after " + since(on) + " ms");
     }
 
     /** By client, from {@code begin} to the end of its first good I/O. */
@@ -131,8 +133,8 @@ final class Story {
         for (Workload client : clients) {
             try {
                 if (!client.log().awaitAfter(begin, LIMIT)) {
-                    throw new IOException(client.name() + ": no good I/O in " + LIMIT.toSeconds() + " s: "
-                            + client.log().lastError().orElse("it still waits"));
+                    throw new IOException(client.name() + ": no successful I/O in " + LIMIT.toSeconds() + " s: "
+                            + client.log().lastError().orElse("an I/O is still pending"));
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -152,7 +154,7 @@ final class Story {
             Workload.Verdict verdict = client.verify();
             acknowledged += verdict.acknowledged();
             lost.addAll(verdict.lost());
-            say.accept(client.name() + ": " + verdict.acknowledged() + " acknowledged writes read again, "
+            say.accept(Figures.label(client.name()) + ": " + verdict.acknowledged() + " acknowledged writes checked, "
                     + verdict.lost().size() + " lost");
         }
         lost.stream().limit(10).forEach(say);

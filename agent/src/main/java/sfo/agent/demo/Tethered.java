@@ -3,7 +3,10 @@ package sfo.agent.demo;
 import java.io.IOException;
 import sfo.agent.boot.Main;
 
-/** An agent that dies at once, as by kill -9, when its standard input ends: with the lab that started it. */
+/**
+ * An agent that exits immediately, as if by kill -9, when its standard input is closed, so that it dies with the lab
+ * that started it.
+ */
 public final class Tethered {
     private Tethered() {}
 

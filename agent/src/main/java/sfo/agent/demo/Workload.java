@@ -3,7 +3,7 @@ package sfo.agent.demo;
 import java.io.IOException;
 import java.util.List;
 
-/** A client at work: reads and writes as fast as its pace says, and remembers what was acknowledged, and when. */
+/** A running client. It reads and writes at a set pace, and records which writes were acknowledged and when. */
 public interface Workload extends AutoCloseable {
     /** What kind of client, in a few words. */
     String name();

@@ -30,7 +30,7 @@ final class Adjusting {
     static CompletionStage<String> back(
             StepRunner runner, String saga, SagaState state, SagaEvent.AdjustIntended intent, String why) {
         return change(runner, saga, intent.plan(), state.plan(), before(state, intent))
-                .thenApply(error -> error.isEmpty() ? why : why + "; and undoing that: " + error);
+                .thenApply(error -> error.isEmpty() ? why : why + "; the rollback also failed: " + error);
     }
 
     private static Map<String, Facts> before(SagaState state, SagaEvent.AdjustIntended intent) {

@@ -270,9 +270,9 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
         if (mend.isEmpty()) {
             return looked(seen.broken());
         }
-        context.getLog().warn("{} starts again what ended: {}", saga, String.join("; ", seen.broken()));
+        context.getLog().warn("{}: restarting failed resources: {}", saga, String.join("; ", seen.broken()));
         context.pipeToSelf(
-                Looking.mend(runner, saga, mend, () -> goesBack ? "it is no longer served here" : ""),
+                Looking.mend(runner, saga, mend, () -> goesBack ? "the group is no longer active on this appliance" : ""),
                 (broken, e) -> new Mended(e == null ? broken : List.of(cause(e))));
         return Effect().none();
     }
@@ -334,9 +334,9 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
             } else if (event instanceof SagaEvent.InverseIntended e) {
                 CrashPoint.BEFORE_INTENT.pass(e.step(), true);
             } else if (event instanceof SagaEvent.TurnedBack e) {
-                context.getLog().info("{} goes back: {}", saga, e.why());
+                context.getLog().info("{}: rolling back: {}", saga, e.why());
             } else if (event instanceof SagaEvent.UndoGivenUp e) {
-                context.getLog().warn("{} gives the undo up, and is made again: {}", saga, e.why());
+                context.getLog().warn("{}: undo abandoned, restarting the group's resources: {}", saga, e.why());
                 goesBack = false;
             }
         }
@@ -414,8 +414,8 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
                 return "";
             }
             return released
-                    ? "another appliance holds the group"
-                    : permitted && !mayOpen.getAsBoolean() ? "the permit ran out before it could open" : "";
+                    ? "the group is active on another appliance"
+                    : permitted && !mayOpen.getAsBoolean() ? "the permit expired before the failover interface could be opened" : "";
         };
     }
 

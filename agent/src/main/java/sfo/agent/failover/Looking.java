@@ -30,8 +30,8 @@ final class Looking {
                         .toCompletableFuture()
                         .orTimeout(LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                         .handle((holds, e) -> e != null
-                                ? "can't be looked at: " + FailoverSaga.cause(e)
-                                : holds ? "" : "is no longer as it was served"))
+                                ? "probe failed: " + FailoverSaga.cause(e)
+                                : holds ? "" : "is no longer in the expected state"))
                 .toList();
         return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new)).thenApply(done -> {
             List<Step> missing = new ArrayList<>();

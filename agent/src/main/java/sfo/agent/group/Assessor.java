@@ -291,7 +291,7 @@ final class Assessor {
         long began = System.nanoTime();
         Optional<Settings.Peer> known = peer(from);
         if (known.isEmpty()) {
-            return CompletableFuture.failedFuture(new HostException("no peer " + from + " in the settings"));
+            return CompletableFuture.failedFuture(new HostException("peer " + from + " is not in the settings file"));
         }
         Settings.Peer peer = known.get();
         CompletableFuture<Probe> hello =
@@ -392,8 +392,8 @@ final class Assessor {
     }
 
     private static String ownWords(LifeProbe.Finding f) {
-        return "but it sent something by itself " + f.sent().orElseThrow().toMillis()
-                + " ms ago: it lives, and does not hear this appliance";
+        return "but the appliance sent traffic " + f.sent().orElseThrow().toMillis()
+                + " ms ago: it is running but cannot receive from this appliance";
     }
 
     /** A connection, or its refusal by the host's kernel, is a sign of life; on loopback the kernel is our own. */
@@ -402,17 +402,17 @@ final class Assessor {
         InetAddress host = Cidr.literal("peer", peer.host());
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(host, peer.helloPort()), (int) PROBE.toMillis());
-            return new Probe(channel, Optional.empty(), true, Heard.ANSWER, "its agent takes connections");
+            return new Probe(channel, Optional.empty(), true, Heard.ANSWER, "the agent accepts connections");
         } catch (ConnectException refused) {
             boolean kernel = !host.isLoopbackAddress()
                     && String.valueOf(refused.getMessage()).contains("refused");
             return kernel
                     ? new Probe(
-                            channel, Optional.empty(), true, Heard.ANSWER, "its host refuses the connection: it runs")
+                            channel, Optional.empty(), true, Heard.ANSWER, "connection refused, so the host is running")
                     : new Probe(
-                            channel, Optional.empty(), true, Heard.NOTHING, "no connection: " + refused.getMessage());
+                            channel, Optional.empty(), true, Heard.NOTHING, "cannot connect: " + refused.getMessage());
         } catch (IOException e) {
-            return new Probe(channel, Optional.empty(), true, Heard.NOTHING, "no connection: " + e.getMessage());
+            return new Probe(channel, Optional.empty(), true, Heard.NOTHING, "cannot connect: " + e.getMessage());
         }
     }
 
@@ -433,6 +433,6 @@ final class Assessor {
         return new EvidenceView(
                 "heartbeats",
                 fresh ? "ALIVE" : "PROVES_NOTHING",
-                lastSign.map(sign -> "last one at " + sign.at()).orElse("none was ever heard"));
+                lastSign.map(sign -> "last received at " + sign.at()).orElse("never received"));
     }
 }

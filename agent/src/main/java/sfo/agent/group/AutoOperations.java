@@ -38,7 +38,7 @@ final class AutoOperations {
         String group = n.group();
         AutoService service = n.service();
         UnaryOperator<GroupDefinition> change = d -> AutoRules.with(d, service);
-        String done = "auto-service " + service.name() + " runs by its schedule; see: sfo auto show " + group + " "
+        String done = "auto-service " + service.name() + " is scheduled; see: sfo auto show " + group + " "
                 + service.name();
         return operations.ifPossible(
                 group,
@@ -57,7 +57,7 @@ final class AutoOperations {
                 return Optional.empty();
             } catch (HostException e) {
                 return Optional.of(
-                        Answer.refused("nothing was changed: " + e.getMessage() + "; then type it again", List.of()));
+                        Answer.refused("no changes were made: " + e.getMessage() + "; then run the command again", List.of()));
             }
         });
     }
@@ -74,7 +74,7 @@ final class AutoOperations {
                 operations.change(
                         group,
                         d -> AutoRules.without(d, name),
-                        what + " runs no more; what it made is still there",
+                        what + " was removed; the snapshots and copies it created were not deleted",
                         by);
         };
     }

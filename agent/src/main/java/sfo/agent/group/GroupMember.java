@@ -218,9 +218,9 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
             decision = MemberRules.on(me, state, memory, now(state), input);
         } catch (RuntimeException e) {
             // neither this actor nor the patience of an operator ends with it
-            context.getLog().error("group {}: {}", me.group(), input, e);
+            context.getLog().error("group {}: failed to handle {}", me.group(), input, e);
             if (input instanceof Input.Wanted wanted) {
-                operators.answer(wanted.wish(), Answer.of(ExitCode.ROLLED_BACK, "nothing was touched: " + e));
+                operators.answer(wanted.wish(), Answer.of(ExitCode.ROLLED_BACK, "internal error, no changes were made: " + e));
             }
             decision = new Decision(memory, List.of(), List.of());
         }
@@ -240,7 +240,7 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
                     acts.carryOut(act);
                 }
             } catch (RuntimeException e) {
-                context.getLog().error("group {}: {}", me.group(), act, e);
+                context.getLog().error("group {}: failed to execute {}", me.group(), act, e);
                 context.getSelf().tell(new In(new Input.Broke(e.toString())));
             }
         }

@@ -79,7 +79,7 @@ final class GroupRecovery {
                                         .anyMatch(known -> known.group().equals(group.name())
                                                 && !known.claim().isNone()))
                         .join())
-                .map(peer -> peer.appliance() + " still knows the group; there, run: sfo status " + group.name())
+                .map(peer -> peer.appliance() + " still has the group's definition; on that appliance, run: sfo status " + group.name())
                 .toList();
     }
 
@@ -108,7 +108,7 @@ final class GroupRecovery {
                     mount,
                     call);
             throw new HostException(
-                    "the disk of volume " + volume.name() + " carries no claim, so no agent has ever served it");
+                    "the disk of volume " + volume.name() + " has no claim, so no agent has ever served the volume");
         } catch (StaleClaim found) {
             return Math.max(claim.generation(), found.generation());
         } finally {

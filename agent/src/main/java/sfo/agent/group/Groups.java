@@ -225,7 +225,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                     if (error == null) {
                         self.tell(new Accounts(text));
                     } else {
-                        context.getSystem().log().warn("the users and groups that shares name", error);
+                        context.getSystem().log().warn("failed to look up the users and groups that shares refer to", error);
                     }
                 });
     }
@@ -331,7 +331,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                     if (error == null) {
                         then.accept(survey);
                     } else {
-                        context.getSystem().log().warn("survey of this host", error);
+                        context.getSystem().log().warn("failed to survey this host", error);
                     }
                 });
     }

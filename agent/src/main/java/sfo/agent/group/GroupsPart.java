@@ -189,7 +189,7 @@ public final class GroupsPart implements Part {
                                     .filter(r -> r.weight() == Reason.Weight.BLOCKS)
                                     .map(Reason::text)
                                     .findFirst()
-                                    .orElse("none was ever received"),
+                                    .orElse("no config backup was ever received"),
                             codes(found).equals(List.of("BACKUP-LACKS-GROUP"))))
                     .exceptionally(e -> new Newest(Optional.empty(), String.valueOf(e.getMessage()), false));
         }

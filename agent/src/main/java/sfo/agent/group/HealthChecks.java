@@ -56,7 +56,7 @@ final class HealthChecks {
                                         .toCompletableFuture())
                 .exceptionally(e -> incomplete(MemberOperations.why(e)))
                 .completeOnTimeout(
-                        incomplete("its volumes did not respond in time"), LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                        incomplete("timed out waiting for the group's volumes"), LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                 .thenApply(found -> Stream.concat(found.stream(), SkipRules.reasons(group.name(), skipped).stream())
                         .toList());
     }

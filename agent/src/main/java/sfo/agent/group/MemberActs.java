@@ -107,7 +107,7 @@ final class MemberActs {
         } else if (act instanceof Act.Warn a) {
             log.warn("{}", a.text());
         } else {
-            throw new IllegalStateException("nobody carries out " + act);
+            throw new IllegalStateException("no handler for " + act);
         }
     }
 
@@ -158,7 +158,7 @@ final class MemberActs {
                         lookAt(a, false);
                     } else {
                         if (error != null) {
-                            log.warn("{} could not be looked for: {}", a.appliance(), message(error));
+                            log.warn("failed to probe appliance {}: {}", a.appliance(), message(error));
                         }
                         comesIn.accept(new Input.LookedAt(a.appliance(), verdict.equals("DEAD"), began));
                     }
@@ -186,7 +186,7 @@ final class MemberActs {
         MirrorState is = around.host().mirror().state(me.group(), volume, Call.within(LIMIT));
         if (is.sync() != MirrorState.Sync.CLEAN && !is.claim().equals(offer)) {
             throw new HostException(
-                    "the mirror of volume " + volume.name() + " did not end in order: it is " + is.sync());
+                    "the mirror of volume " + volume.name() + " did not stop cleanly: its state is " + is.sync());
         }
     }
 
@@ -216,7 +216,7 @@ final class MemberActs {
                 })
                 .whenComplete((done, error) -> {
                     if (error != null) {
-                        log.warn("the lease of {} was not renewed: {}", me.group(), message(error));
+                        log.warn("failed to renew the lease of group {}: {}", me.group(), message(error));
                     }
                 });
     }
@@ -226,7 +226,7 @@ final class MemberActs {
             if (error == null) {
                 comesIn.accept(new Input.Connected(found));
             } else {
-                log.warn("connections of {}: {}", me.group(), message(error));
+                log.warn("failed to list the client connections of group {}: {}", me.group(), message(error));
             }
         });
     }

@@ -51,7 +51,7 @@ final class MemberOperations {
                                         c.wipe(),
                                         () -> carriedOut(s, after, c, by, progress))
                                 : CompletableFuture.completedFuture(
-                                        Answer.refused("nothing was changed: " + String.join("; ", flaws), List.of()));
+                                        Answer.refused("no changes were made: " + String.join("; ", flaws), List.of()));
                     });
         });
     }
@@ -64,7 +64,7 @@ final class MemberOperations {
                 .filter(v -> v.shared().isEmpty() && !s.state().unmirrored().contains(v.name()))
                 .toList();
         if (!moving.isEmpty()) {
-            news.accept(new Progress("change", "replicas", "backing on " + c.in().orElseThrow(), "running", 0, ""));
+            news.accept(new Progress("change", "replicas", "Create backing storage on " + c.in().orElseThrow(), "running", 0, ""));
         }
         return volumes.replicas
                 .create(after.name(), c.in().stream().toList(), moving)
@@ -78,7 +78,7 @@ final class MemberOperations {
                                 by,
                                 c.override()),
                         news))
-                .exceptionally(e -> Answer.of(ExitCode.ROLLED_BACK, "nothing was changed: " + why(e)))
+                .exceptionally(e -> Answer.of(ExitCode.ROLLED_BACK, "no changes were made: " + why(e)))
                 .thenCompose(answer -> volumes.mirrored(after.name(), mirrored, true)
                         .handle((begun, e) -> e == null ? answer : unmirrored(answer, after.name(), e)));
     }
@@ -87,7 +87,7 @@ final class MemberOperations {
     private static Answer unmirrored(Answer answer, String group, Throwable e) {
         return Answer.of(
                 ExitCode.NEEDS_ATTENTION,
-                answer.text() + "; its mirrors did not begin again: " + why(e) + "; see: sfo cdp show " + group);
+                answer.text() + "; failed to restart the group's mirrors: " + why(e) + "; see: sfo cdp show " + group);
     }
 
     static String why(Throwable e) {

@@ -48,7 +48,7 @@ final class MemberRebuild {
             }
             return operations.survey(List.of(member)).thenCompose(surveys -> {
                 List<String> flaws = surveys.isEmpty()
-                        ? List.of(member + " does not answer; start its agent")
+                        ? List.of(member + " is not responding; start its agent")
                         : DefinitionRules.flaws(after, surveys.get(0));
                 if (!flaws.isEmpty()) {
                     return refused(String.join("; ", flaws));

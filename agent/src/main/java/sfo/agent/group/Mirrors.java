@@ -237,7 +237,7 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
 
     private Behavior<Command> unread(Unread c) {
         underWay.remove("read " + c.group());
-        getContext().getLog().warn("mirrors of {} cannot be read: {}", c.group(), c.error());
+        getContext().getLog().warn("cannot read the mirror states of group {}: {}", c.group(), c.error());
         return this;
     }
 
@@ -266,7 +266,7 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
             obstacles.remove(key);
         }
         String why = isUnmirrored(state)
-                ? "an operator ended its mirror; to begin it again: sfo cdp enable " + state.group() + "/"
+                ? "mirroring was disabled by an operator; to enable it, run: sfo cdp enable " + state.group() + "/"
                         + state.volume()
                 : obstacles.getOrDefault(key, "");
         return why.isEmpty() ? state : state.explainedToo(why);
@@ -348,7 +348,7 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
         } else if (message instanceof MirrorMessage.TargetOpened m && standing != null && standing.holds()) {
             connect(m, standing);
         } else if (message instanceof MirrorMessage.TargetRefused m) {
-            obstacle(m.group(), m.volume(), m.from() + " refuses: " + m.why());
+            obstacle(m.group(), m.volume(), m.from() + " refused: " + m.why());
         } else if (message instanceof MirrorMessage.Begins m && isFrom(standing, m.claim())) {
             begins(m);
         } else if (message instanceof MirrorMessage.Begun m) {
@@ -390,7 +390,7 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
             String why = standing == null
                     ? "group " + m.group() + " is not known yet on " + around.self()
                     : "the claim known on " + around.self() + " is "
-                            + standing.claim().tag() + (standing.holds() ? ", and it serves" : "");
+                            + standing.claim().tag() + (standing.holds() ? ", and that appliance is active" : "");
             refuse(m, why);
             return;
         }
@@ -404,9 +404,9 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
                                     return new Opened(
                                             m,
                                             Optional.empty(),
-                                            "it has writes since "
+                                            "the replica has writes since "
                                                     + state.since().orElseThrow() + " that " + m.from()
-                                                    + " never received; to give them up: sfo undo " + m.group()
+                                                    + " never received; to discard them, run: sfo undo " + m.group()
                                                     + " --accept-loss");
                                 }
                                 return new Opened(
@@ -487,13 +487,13 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
                     .tell(m.from(), new MirrorMessage.Begins(around.self(), m.group(), volume, m.claim(), m.target()));
             Optional<String> refused = answer.get(BEGIN.toMillis(), TimeUnit.MILLISECONDS);
             if (refused.isPresent()) {
-                throw new HostException(m.from() + " refuses: " + refused.get());
+                throw new HostException(m.from() + " refused: " + refused.get());
             }
         } catch (TimeoutException | ExecutionException e) {
-            throw new HostException(m.from() + " does not say that its replica may be written over", e);
+            throw new HostException(m.from() + " did not confirm that its replica may be overwritten", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new HostException("the agent is ending", e);
+            throw new HostException("the agent is stopping", e);
         } finally {
             begun.remove(m.target());
         }
@@ -559,7 +559,7 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
     private Behavior<Command> done(Done c) {
         underWay.remove(c.what() + " " + c.group() + " " + c.volume());
         if (!c.error().isEmpty()) {
-            obstacle(c.group(), c.volume(), c.what() + ": " + c.error());
+            obstacle(c.group(), c.volume(), "operation \"" + c.what() + "\" failed: " + c.error());
         }
         return read(c.group());
     }

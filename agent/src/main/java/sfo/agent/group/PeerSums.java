@@ -22,7 +22,7 @@ interface PeerSums {
 
     /** Waits for the answer, and asks again where none comes. On a thread for blocking work. */
     default List<Long> need(String appliance, String group, Volume volume, long first, int count) throws HostException {
-        HostException silent = new HostException(appliance + " does not answer");
+        HostException silent = new HostException(appliance + " is not responding");
         for (int i = 0; i < TRIES; i++) {
             CompletableFuture<List<Long>> answer =
                     ask(appliance, group, volume, first, count).toCompletableFuture();
@@ -31,16 +31,16 @@ interface PeerSums {
             } catch (TimeoutException e) {
                 answer.cancel(false); // nobody waits for it any more
                 silent = new HostException(
-                        appliance + " does not say what is on its side of volume " + volume.name(), e);
+                        appliance + " did not send the checksums of its replica of volume " + volume.name(), e);
             } catch (ExecutionException e) {
                 throw new HostException(
-                        appliance + " cannot read its side of volume " + volume.name() + ": "
+                        appliance + " cannot read its replica of volume " + volume.name() + ": "
                                 + String.valueOf(
                                         e.getCause() == null ? e : e.getCause().getMessage()),
                         e);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new HostException("the agent is ending", e);
+                throw new HostException("the agent is stopping", e);
             }
         }
         throw silent;

@@ -78,7 +78,7 @@ final class Replicas {
                                         ? next.get()
                                         : completedFuture(Answer.of(
                                                 ExitCode.NEEDS_ATTENTION,
-                                                "Not every disk could be wiped: " + String.join("; ", failed))));
+                                                "Failed to wipe some disks: " + String.join("; ", failed))));
                     });
         });
     }
@@ -91,7 +91,7 @@ final class Replicas {
     }
 
     private static Answer refused(List<Reason> reasons) {
-        return Answer.refused("A backing cannot be used. No changes were made.", reasons);
+        return Answer.refused("The backing storage cannot be used. No changes were made.", reasons);
     }
 
     /** Fails with the reasons of all members that refuse. */
@@ -140,7 +140,7 @@ final class Replicas {
         CompletableFuture<Optional<String>> reply = new CompletableFuture<>();
         part.registry().tell(new Groups.AskReplica(member, volume, request, reply));
         return reply.completeOnTimeout(
-                Optional.of("its agent did not answer within " + PEER.toSeconds() + " s"),
+                Optional.of("the agent did not respond within " + PEER.toSeconds() + " s"),
                 PEER.toMillis(),
                 TimeUnit.MILLISECONDS);
     }

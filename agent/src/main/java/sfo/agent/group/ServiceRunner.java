@@ -118,7 +118,7 @@ final class ServiceRunner {
                 run.started(),
                 run.ended(),
                 Outcome.FAILED,
-                run.text() + "; whoever serves next will not know of it: " + why);
+                run.text() + "; failed to record this run for the next active appliance: " + why);
     }
 
     private ServiceRun outcome(GroupDefinition definition, AutoService service, ServiceRun run) throws TakenAway {
@@ -177,7 +177,7 @@ final class ServiceRunner {
             return own + sides.compare(group, volume, () -> host.needAllowed(group.name(), service));
         }
         String not =
-                "the mirror's sides were not compared: the other side lacks writes; see: sfo cdp show " + volume.name();
+                "the replicas were not compared: the standby's replica is not up to date; see: sfo cdp show " + volume.name();
         if (own.isEmpty()) {
             throw new HostException(not);
         }
@@ -207,8 +207,8 @@ final class ServiceRunner {
             host.removeSent(group, service, old, call);
         }
         return name
-                + since.map(s -> ", what changed since " + s).orElse(", all of it")
-                + (gone.isEmpty() ? "" : "; removed there " + String.join(", ", gone));
+                + since.map(s -> ", incremental since " + s).orElse(", full copy")
+                + (gone.isEmpty() ? "" : "; removed from the destination: " + String.join(", ", gone));
     }
 
     private String tier(String group, AutoService service, Instant now) throws HostException {
@@ -229,7 +229,7 @@ final class ServiceRunner {
             stayed += moved.changed();
             if (found.size() < BATCH || moved.moved() == 0) {
                 return files + " files moved, " + bytes + " bytes"
-                        + (stayed == 0 ? "" : "; " + stayed + " stayed: they were written to meanwhile");
+                        + (stayed == 0 ? "" : "; " + stayed + " skipped because they were modified during the move");
             }
         }
     }

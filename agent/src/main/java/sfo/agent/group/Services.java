@@ -261,7 +261,7 @@ final class Services extends AbstractBehavior<Services.Command> {
                     Optional.ofNullable(known.get(key)).map(Known::trouble).orElse("");
             c.reply()
                     .complete(Answer.refused(
-                            "auto-services of group " + c.group() + " have not resumed here"
+                            "auto-services of group " + c.group() + " have not resumed on this appliance"
                                     + (trouble.isEmpty() ? "" : ": " + trouble) + "; see: sfo status " + c.group(),
                             List.of()));
             return this;
@@ -273,7 +273,7 @@ final class Services extends AbstractBehavior<Services.Command> {
         } else if (unseen.isPresent()) {
             c.reply()
                     .complete(
-                            Answer.refused("its destination is on " + unseen.get() + ", which is not seen", List.of()));
+                            Answer.refused("the destination is on " + unseen.get() + ", which is unreachable", List.of()));
         } else {
             waiting.put(key, c.reply());
             start(key, now);
@@ -314,7 +314,7 @@ final class Services extends AbstractBehavior<Services.Command> {
                 : Answer.of(
                                 ExitCode.NEEDS_ATTENTION,
                                 what
-                                        + (run.outcome() == ServiceRun.Outcome.FAILED ? " failed: " : " did not end: ")
+                                        + (run.outcome() == ServiceRun.Outcome.FAILED ? " failed: " : " did not finish: ")
                                         + run.text())
                         .with(run);
     }

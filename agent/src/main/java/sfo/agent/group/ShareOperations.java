@@ -29,8 +29,8 @@ final class ShareOperations {
     CompletionStage<Answer> create(Requests.NewShares asked, Operator by) {
         Requests.NewShare first = asked.shares().get(0);
         String done = asked.shares().size() == 1
-                ? first.protocol() + " share " + first.name() + " is served"
-                : asked.shares().size() + " more shares are served";
+                ? first.protocol() + " share " + first.name() + " was created"
+                : asked.shares().size() + " shares were created";
         return validated(asked.group(), d -> DefinitionRules.withShares(d, asked.shares()), true, done, by);
     }
 
@@ -39,7 +39,7 @@ final class ShareOperations {
                 c.group(),
                 d -> DefinitionRules.withChanged(d, c),
                 false,
-                c.protocol() + " share " + c.name() + " is changed",
+                c.protocol() + " share " + c.name() + " was changed",
                 by);
     }
 

@@ -71,7 +71,7 @@ final class Sides {
         String other = group.members().stream()
                 .filter(member -> !member.equals(self) && volume.backing().containsKey(member))
                 .findFirst()
-                .orElseThrow(() -> new HostException("volume " + volume.name() + " has no other side"));
+                .orElseThrow(() -> new HostException("volume " + volume.name() + " has no replica on another member"));
         String link = state(group.name(), volume).link();
         Map<Long, List<Look>> unequal = new TreeMap<>();
         List<Long> different = new ArrayList<>();
@@ -98,13 +98,13 @@ final class Sides {
         MirrorState now = state(group.name(), volume);
         if (!SidesRules.comparable(now) || !now.link().equals(link)) {
             throw new HostException("the mirror of volume " + volume.name()
-                    + " broke off while its sides were compared: sfo cdp show " + volume.name());
+                    + " was interrupted while the replicas were being compared; see: sfo cdp show " + volume.name());
         }
         if (!different.isEmpty()) {
             throw new HostException(SidesRules.damage(volume.name(), self, other, different));
         }
-        return "the same on " + self + " and " + other + ", by checksums of " + first + " pieces"
-                + (restless == 0 ? "" : ", but for " + restless + " that were written to all the time");
+        return "identical on " + self + " and " + other + " (checksums of " + first + " chunks compared)"
+                + (restless == 0 ? "" : ", except for " + restless + " that kept changing");
     }
 
     /** Looks at these until each is known, and forgets them; how many were written to all the time. */
@@ -141,7 +141,7 @@ final class Sides {
         List<Long> here = sums.of(group.name(), volume, first, count, Call.within(LIMIT));
         List<Long> there = peer.need(other, group.name(), volume, first, count);
         if (here.size() != there.size()) {
-            throw new HostException("the sides of volume " + volume.name() + " are not equally large");
+            throw new HostException("the replicas of volume " + volume.name() + " differ in size");
         }
         List<Look> looks = new ArrayList<>();
         for (int i = 0; i < here.size(); i++) {

@@ -56,7 +56,7 @@ final class TargetOperations {
         return served(
                 n.group(),
                 d -> new Wanted(Optional.empty(), TargetRules.made(d, n, TargetOperations::serial), secret(n.chap())),
-                "target " + n.name() + " is served",
+                "target " + n.name() + " was created",
                 by);
     }
 
@@ -67,7 +67,7 @@ final class TargetOperations {
                     c.group(),
                     d -> TargetRules.with(
                             d, TargetRules.need(d, c.name()), TargetRules.changed(d, c, TargetOperations::serial)),
-                    "target " + c.name() + " is changed",
+                    "target " + c.name() + " was changed",
                     by);
         }
         return served(
@@ -76,7 +76,7 @@ final class TargetOperations {
                         Optional.of(TargetRules.need(d, c.name())),
                         TargetRules.changed(d, c, TargetOperations::serial),
                         secret(c.chap().flatMap(chap -> chap))),
-                "target " + c.name() + " is changed",
+                "target " + c.name() + " was changed",
                 by);
     }
 
@@ -84,7 +84,7 @@ final class TargetOperations {
         return operations.change(
                 group,
                 d -> TargetRules.without(d, name),
-                "target " + name + " is no longer served; the files of its disks are still there",
+                "target " + name + " was removed; its LUN files were not deleted",
                 by);
     }
 
@@ -111,7 +111,7 @@ final class TargetOperations {
                 .thenCompose(text -> operations.change(group, change, done + text, by))
                 .exceptionally(e -> Answer.of(
                         ExitCode.ROLLED_BACK,
-                        "not changed, everything is served as before: "
+                        "no changes were made: "
                                 + (e.getCause() == null ? e : e.getCause()).getMessage()))
                 .thenCompose(answer -> answer.exit() == ExitCode.DONE
                         ? CompletableFuture.completedFuture(answer)
@@ -130,7 +130,7 @@ final class TargetOperations {
         }
         return found.isEmpty()
                 ? ""
-                : "; with what is in the files that were there already: "
+                : "; existing LUN files were reused with their data: "
                         + found.stream().map(l -> l.volume() + "/" + l.path()).collect(Collectors.joining(", "));
     }
 

@@ -108,13 +108,13 @@ final class VolumeOperations {
                         ? answer
                         : Answer.of(
                                 answer.exit(),
-                                answer.text() + "; an empty backing may be left on " + String.join("; ", left)));
+                                answer.text() + "; empty backing storage may remain on " + String.join("; ", left)));
     }
 
     private CompletionStage<Answer> provision(
             Requests.NewVolumes n, GroupViews.Known s, List<Volume> volumes, Operator by, Consumer<Progress> progress) {
         GroupDefinition group = s.state().definition().orElseThrow();
-        progress.accept(new Progress("create", "replicas", "backing on every member", "running", 0, ""));
+        progress.accept(new Progress("create", "replicas", "Create backing storage on every member", "running", 0, ""));
         return replicas.create(
                         group.name(),
                         group.members().stream()
@@ -143,7 +143,7 @@ final class VolumeOperations {
                         + host().mountPoint(n.group(), volume.name()) + "; ")
                 .collect(Collectors.joining());
         String remembered = n.pattern()
-                .map(pattern -> "what " + pattern + " matches later is named by sfo check; ")
+                .map(pattern -> "later matches of " + pattern + " are reported by sfo check; ")
                 .orElse("");
         return mounted + remembered + "see: sfo cdp show " + n.group();
     }
@@ -183,14 +183,14 @@ final class VolumeOperations {
                 return CompletableFuture.completedFuture(Answer.of(
                         ExitCode.USAGE,
                         "volume " + name + " has no mirror: it is on "
-                                + volume.get().shared().get() + ", which every member reaches"));
+                                + volume.get().shared().get() + ", which is shared by all members"));
             }
             if (verb == Requests.VolumeVerb.RESYNC && volume.get().bySnapshots()) {
                 return CompletableFuture.completedFuture(Answer.of(
                         ExitCode.USAGE,
                         "volume " + name
-                                + " is replicated by snapshots, whose checksums the file system itself has: there is"
-                                + " nothing to compare. To look for damage on its disks: "
+                                + " is replicated by snapshots, and its file system has its own checksums, so there is"
+                                + " nothing to compare. To check its disks for damage, run: "
                                 + scrub(volume.get())));
             }
             List<Reason> unusable = ReplicaRules.unusable(List.of(volume.get()), s.replicas());
@@ -222,7 +222,7 @@ final class VolumeOperations {
                             host().mirror().distrust(group, volume, Call.within(LIMIT));
                             return ended;
                         }))
-                .exceptionally(e -> Answer.of(ExitCode.ROLLED_BACK, "nothing is copied: " + MemberOperations.why(e)))
+                .exceptionally(e -> Answer.of(ExitCode.ROLLED_BACK, "the resync was not started: " + MemberOperations.why(e)))
                 .thenCompose(answer -> mirrored(group, volume, true)
                         .thenApply(begun -> answer.exit() == ExitCode.DONE ? begun : answer));
     }
@@ -290,7 +290,7 @@ final class VolumeOperations {
                 .change(
                         group.name(),
                         d -> DefinitionRules.withoutVolume(d, volume.name()),
-                        "volume " + volume.name() + " of group " + group.name() + " is destroyed",
+                        "volume " + volume.name() + " of group " + group.name() + " was destroyed",
                         by)
                 .thenCompose(answer -> answer.exit() != ExitCode.DONE
                         ? CompletableFuture.completedFuture(answer)

@@ -136,7 +136,7 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
         Hello self = agent.self();
         if (cluster.isTerminated()) {
             agent.inNoCluster();
-            restart(self, "this appliance was taken out of its cluster");
+            restart(self, "this appliance was removed from its cluster");
         } else if (member || self.lists(self.uid())) {
             if (!member) {
                 becameMember();
@@ -183,7 +183,7 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
     private void form() {
         Hello.Cluster formed =
                 new Hello.Cluster(UUID.randomUUID().toString(), Instant.now().truncatedTo(ChronoUnit.MILLIS));
-        getContext().getLog().info("no cluster answers: forms one");
+        getContext().getLog().info("no existing cluster found; forming a new cluster");
         joining = null;
         // first, so that a peer that starts now joins instead of forming its own
         agent.inCluster(formed);
@@ -200,7 +200,7 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
                 .filter(p -> p.appliance().equals(peer.appliance()))
                 .findFirst()
                 .orElseThrow();
-        getContext().getLog().info("joins the cluster of {}", peer.appliance());
+        getContext().getLog().info("joining the cluster of {}", peer.appliance());
         cluster.manager().tell(Join.create(AddressFromURIString.parse(PeerLink.address(at.host(), at.port()))));
     }
 
@@ -214,9 +214,9 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
             } else if (!self.cluster()
                     .map(Hello.Cluster::id)
                     .equals(peer.cluster().map(Hello.Cluster::id))) {
-                restart(self, "the cluster of " + peer.appliance() + " is older than this one");
+                restart(self, "the cluster of " + peer.appliance() + " is older than this appliance's cluster");
             } else if (waited(peer.appliance()).compareTo(PATIENCE_WITH_GOSSIP) >= 0) {
-                restart(self, "this appliance was left behind: " + peer.appliance() + " goes on without it");
+                restart(self, "the cluster of " + peer.appliance() + " no longer includes this appliance");
             }
         }
     }
@@ -263,7 +263,7 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
         if (self.openSaga()) {
             if (!why.equals(waitsToRestart)) {
                 waitsToRestart = why;
-                getContext().getLog().warn("{}: joins when the operation that is under way here has ended", why);
+                getContext().getLog().warn("{}; will rejoin when the operation in progress has finished", why);
             }
         } else if (!restarting) {
             restarting = true;

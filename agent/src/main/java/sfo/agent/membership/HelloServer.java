@@ -82,7 +82,7 @@ public final class HelloServer implements AutoCloseable {
             exchange.sendResponseHeaders(200, body.length);
             exchange.getResponseBody().write(body);
         } catch (RuntimeException e) {
-            log.error("could not answer a hello", e);
+            log.error("failed to answer a hello request", e);
             throw e;
         }
     }

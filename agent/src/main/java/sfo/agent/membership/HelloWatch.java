@@ -149,7 +149,7 @@ public final class HelloWatch implements AutoCloseable {
             seen(appliance);
         }
         if (before == null || !before.silence().equals(silence)) {
-            log.info("hello {}: {}", appliance, silence.isEmpty() ? "answers" : "no answer: " + silence);
+            log.info("hello {}: {}", appliance, silence.isEmpty() ? "responding" : "not responding: " + silence);
         }
         listeners.forEach(listener -> listener.accept(sighting));
     }
@@ -157,7 +157,7 @@ public final class HelloWatch implements AutoCloseable {
     private static String describe(Throwable cause) {
         String message = cause.getMessage();
         if (cause instanceof ConnectException) {
-            return message == null ? "nothing listens" : message;
+            return message == null ? "connection refused" : message;
         }
         return message == null ? cause.getClass().getSimpleName() : message;
     }

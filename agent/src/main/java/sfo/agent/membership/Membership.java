@@ -127,7 +127,7 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
 
     private Behavior<Command> down(DownAppliance down) {
         if (down.appliance().equals(settings.appliance())) {
-            getContext().getLog().error("an appliance never downs itself: ignored");
+            getContext().getLog().error("ignoring a request to remove this appliance from its own cluster");
             return this;
         }
         for (Member member : members.values()) {
@@ -146,7 +146,7 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
         Long asked = toDown.remove(member.uniqueAddress());
         // one that is missed much later had come back meanwhile
         if (asked != null && System.nanoTime() - asked < MISSED.toNanos()) {
-            getContext().getLog().warn("{} is taken out of the cluster", name(member.address()));
+            getContext().getLog().warn("removing {} from the cluster", name(member.address()));
             cluster.manager().tell(new Down(member.address()));
         }
     }

@@ -38,11 +38,11 @@ public final class PeerLink {
         Settings.Peer peer = peers.get(appliance);
         if (peer == null) {
             throw new IllegalArgumentException("appliance \"" + appliance + "\": expected one of " + peers.keySet()
-                    + "; other appliances are named by sfo.peers in the settings file");
+                    + "; other appliances are listed under sfo.peers in the settings file");
         }
         Optional<ActorSystem<Void>> running = system.get();
         if (running.isEmpty()) {
-            log.debug("not sent to {}: the actor system restarts: {}", appliance, message);
+            log.debug("message to {} dropped because the actor system is restarting: {}", appliance, message);
             return;
         }
         Adapter.toClassic(running.get())

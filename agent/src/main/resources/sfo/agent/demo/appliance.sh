@@ -1,5 +1,5 @@
-# Process 1 of an appliance in namespaces: sh -c THIS sfo-demo NAME [FOLDER:TARGET ...]
-# Everything here is gone when it is killed, and it ends by itself when its standard input does: with the lab's own process.
+# Process 1 of an appliance in namespaces: sh -c THIS sfo-demo NAME [DIR:TARGET ...]
+# Killing it removes the whole appliance. It exits when its standard input is closed, that is, with the lab's process.
 set -eu
 hostname "$1"
 shift
@@ -15,5 +15,5 @@ exec 3<&0 </dev/null
 trap 'exit 0' TERM
 { cat <&3 >/dev/null; kill -TERM 1; } &
 echo ready
-# waits for whatever is left to it, as an init does
+# reap orphaned processes, as init does
 while :; do sleep 3600 & wait $!; done

@@ -154,7 +154,7 @@ final class Disk {
     private static Path parent(Path file) {
         Path parent = file.getParent();
         if (parent == null) {
-            throw new IllegalArgumentException(file + " has no folder");
+            throw new IllegalArgumentException(file + " has no parent directory");
         }
         return parent;
     }

@@ -63,7 +63,7 @@ public final class EmbeddedClient {
                     }
                 }
             } catch (NoSuchFileException e) {
-                throw new IOException("no " + title + " on " + holder.appliance(), e);
+                throw new IOException(title + " does not exist on " + holder.appliance(), e);
             }
             return buffer.array();
         }
@@ -117,7 +117,7 @@ public final class EmbeddedClient {
     public World.Wire holder(String address) throws IOException {
         List<World.Wire> holders = world.holders(address);
         if (holders.isEmpty()) {
-            throw new ConnectException("nobody answers for " + address);
+            throw new ConnectException("no appliance answers on " + address);
         }
         if (holders.size() > 1) {
             throw new IOException(address + " is answered by "

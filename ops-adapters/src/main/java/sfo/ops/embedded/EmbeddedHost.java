@@ -146,7 +146,7 @@ public final class EmbeddedHost implements Host, AutoCloseable {
     /** Work that returns something; on an appliance with power. */
     <T> T act(World.Work<T> work) throws HostException {
         if (!hasPower()) {
-            throw new HostException("appliance " + appliance + " has no power, or was switched on again since, in "
+            throw new HostException("appliance " + appliance + " is powered off or has been power-cycled; see "
                     + world.root() + "/power/" + appliance);
         }
         try {

@@ -64,7 +64,7 @@ final class EmbeddedLuns implements LunFiles {
         long bytes = Files.exists(file) ? Files.size(file) : -1;
         if (bytes != lun.bytes()) {
             throw new IOException("LUN " + lun.number() + ": " + file
-                    + (bytes < 0 ? " is not there" : " has " + bytes + " bytes: expected " + lun.bytes()));
+                    + (bytes < 0 ? " does not exist" : " has " + bytes + " bytes: expected " + lun.bytes()));
         }
     }
 }

@@ -86,12 +86,12 @@ final class EmbeddedMirror implements Mirror {
                         Optional.empty(),
                         0,
                         "",
-                        "not made on " + host.appliance());
+                        "not created on " + host.appliance());
             }
             Entry entry = volumes.settle(id);
             Running running = volumes.running(id);
             String link = running.peer().isEmpty() ? running.export() : running.export() + " with " + running.peer();
-            String kept = entry.kept().isEmpty() ? "" : " former content kept in " + entry.kept();
+            String kept = entry.kept().isEmpty() ? "" : " split-brain copy in " + entry.kept();
             return new MirrorState(
                     group,
                     volume.name(),
@@ -111,7 +111,7 @@ final class EmbeddedMirror implements Mirror {
         if (volume.common().isPresent()) {
             throw new HostException(
                     "an embedded appliance has no " + volume.common().get()
-                            + ": its volumes are folders; expected none of --drbd, --shared and --btrfs");
+                            + ": its volumes are directories; expected none of --drbd, --shared and --btrfs");
         }
         host.change(() -> {
             Files.createDirectories(volumes.data(id));
@@ -138,8 +138,8 @@ final class EmbeddedMirror implements Mirror {
             List<String> there = Disk.names(volumes.data(id));
             Path mark = volumes.data(id).resolve(FileSystems.MARK);
             if (!there.isEmpty()) {
-                throw new IOException(id + " has something on it: " + String.join(", ", there)
-                        + "; destroy it and create it again if that may go");
+                throw new IOException(id + " is not empty: " + String.join(", ", there)
+                        + "; destroy it and create it again if that data is not needed");
             }
             if (!Files.exists(mark)) {
                 byte[] kind = volume.fileSystem().name().getBytes(StandardCharsets.UTF_8);
@@ -230,8 +230,8 @@ final class EmbeddedMirror implements Mirror {
         }
         World world = host.world();
         if (!world.linked(host.appliance(), target.host())) {
-            throw new IOException("no way from " + host.appliance() + " to the export of " + id + " on " + target.host()
-                    + ": no power there, or a cable is cut");
+            throw new IOException(host.appliance() + " cannot reach the export of " + id + " on " + target.host()
+                    + ": the peer is powered off, or a cable is disconnected");
         }
         Volumes theirs = new Volumes(world, target.host());
         Running there = theirs.running(id);
@@ -239,7 +239,7 @@ final class EmbeddedMirror implements Mirror {
                 || !there.export().equals(target.export())
                 || !there.claim().equals(claim)) {
             throw new IOException(target.host() + " has no export \"" + target.export() + "\" (it has \""
-                    + there.export() + "\"): another claim was made since, or the export was closed");
+                    + there.export() + "\"): a newer claim exists, or the export was closed");
         }
         return true;
     }
@@ -251,7 +251,7 @@ final class EmbeddedMirror implements Mirror {
         World world = host.world();
         Volumes theirs = new Volumes(world, target.host());
         if (!equal && theirs.need(id).sync() != Sync.INCONSISTENT) {
-            throw new IOException(target.host() + " has not recorded that " + id + " is about to be copied over");
+            throw new IOException(target.host() + " has not recorded that " + id + " is about to be overwritten");
         }
         Entry entry = volumes.need(id);
         // recorded first: cut off anywhere below, it is a mirror without a connection, and settles as SOLO

@@ -44,7 +44,7 @@ final class EmbeddedProbe implements LifeProbe {
                     false,
                     false,
                     Optional.empty(),
-                    text + " is loopback: all appliances here share it");
+                    text + " is a loopback address, which all embedded appliances share");
         }
         boolean carrier = world.carrier(host.appliance());
         Optional<String> owner = owner(text);

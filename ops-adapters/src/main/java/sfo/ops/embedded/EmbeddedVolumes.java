@@ -92,7 +92,7 @@ final class EmbeddedVolumes implements Place {
                 for (Path side : each(group, volume)) {
                     Path made = Volumes.inside(side, FOLDER + "/" + name);
                     if (Files.exists(made)) {
-                        throw new IOException(made + " is there already");
+                        throw new IOException(made + " already exists");
                     }
                     Files.createDirectories(made);
                     // what begins with a dot is the product's own
@@ -121,7 +121,7 @@ final class EmbeddedVolumes implements Place {
         @Override
         public void check(Destination to, Call call) throws HostException {
             throw new HostException("destination " + to.text()
-                    + ": expected a folder for rsync: embedded volumes are folders, without streams");
+                    + ": expected a directory for rsync, because embedded volumes cannot send snapshot streams");
         }
 
         @Override
@@ -152,7 +152,7 @@ final class EmbeddedVolumes implements Place {
                 for (Path file : all) {
                     bytes += Files.readAllBytes(file).length;
                 }
-                return bytes + " bytes read, no error";
+                return bytes + " bytes read, no errors";
             });
         }
 

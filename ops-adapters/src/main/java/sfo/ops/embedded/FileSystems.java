@@ -100,13 +100,13 @@ final class FileSystems implements Adapter<Resource.MountedVolume> {
         Claim found = host.act(() -> host.world().locked(() -> claimOn(id)));
         if (found.compareTo(resource.claim()) > 0) {
             throw new StaleClaim(
-                    id + " carries claim " + found.tag() + ", higher than "
-                            + resource.claim().tag() + ": " + found.appliance() + " had it mounted since",
+                    id + " has claim " + found.tag() + ", higher than "
+                            + resource.claim().tag() + ": " + found.appliance() + " has mounted the volume in the meantime",
                     found.generation());
         }
         host.change(() -> {
             if (volumes.running(id).role() != sfo.protocol.model.MirrorState.Role.PRIMARY) {
-                throw new IOException(id + " is not primary on " + host.appliance() + ": it can't be mounted");
+                throw new IOException(id + " is not primary on " + host.appliance() + " and cannot be mounted");
             }
             if (!Files.exists(volumes.data(id).resolve(MARK))) {
                 throw new IOException(id + " has no file system on " + host.appliance());

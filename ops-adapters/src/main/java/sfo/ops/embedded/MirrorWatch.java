@@ -82,7 +82,7 @@ final class MirrorWatch implements AutoCloseable {
             every.shutdown();
             try {
                 if (!every.awaitTermination(10, TimeUnit.SECONDS)) {
-                    LOG.warn("the watch of the mirrors of {} does not end", host.appliance());
+                    LOG.warn("timed out stopping the mirror monitor of {}", host.appliance());
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -96,7 +96,7 @@ final class MirrorWatch implements AutoCloseable {
                 look(id);
             }
         } catch (IOException | HostException | RuntimeException e) {
-            LOG.warn("mirrors of {}: {}", host.appliance(), e.getMessage(), e);
+            LOG.warn("failed to check the mirrors of {}: {}", host.appliance(), e.getMessage(), e);
         }
     }
 

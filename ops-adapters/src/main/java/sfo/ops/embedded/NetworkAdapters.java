@@ -128,7 +128,7 @@ final class NetworkAdapters {
 
     private void needGroupHost(String group) throws IOException {
         if (!Files.isDirectory(folder(group))) {
-            throw new IOException("group host " + group + " is not there on " + host.appliance());
+            throw new IOException("the network namespace of group " + group + " does not exist on " + host.appliance());
         }
     }
 
@@ -268,15 +268,15 @@ final class NetworkAdapters {
             String slot = definition.slot();
             Optional<Interface> there = read(r.group(), slot);
             if (there.isEmpty()) {
-                throw new IOException("interface " + slot + " is not in group host " + r.group() + " on "
-                        + host.appliance() + ": it must be there, closed, before it opens");
+                throw new IOException("interface " + slot + " is not in the network namespace of group " + r.group() + " on "
+                        + host.appliance() + ": the interface must be created before it can be opened");
             }
             Optional<String> other = otherHolder(definition);
             if (other.isPresent()) {
-                throw new IOException(other.get() + ": it must go before " + slot + " opens here");
+                throw new IOException(other.get() + ": the address must be released before " + slot + " can be opened on this appliance");
             }
             if (!host.world().carrier(host.appliance())) {
-                throw new IOException("no carrier on " + host.appliance() + ": " + slot + " can't be announced");
+                throw new IOException("no carrier on " + host.appliance() + ": " + slot + " cannot be announced");
             }
             if (there.get().state().compareTo(to) < 0) {
                 put(r.group(), wanted(definition, to));

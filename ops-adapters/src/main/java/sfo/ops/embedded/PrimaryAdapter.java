@@ -65,7 +65,7 @@ final class PrimaryAdapter implements Adapter<Resource.PrimaryVolume> {
             if (entry.sync() == Sync.INCONSISTENT) {
                 throw new IOException(id + " on " + host.appliance() + " is inconsistent since "
                         + entry.since().map(Instant::toString).orElse("an unknown time")
-                        + ": a resync to it was cut off; resynchronise it from the appliance that has it whole");
+                        + ": a resync was interrupted; resync the volume from an appliance with a complete replica");
             }
             if (entry.claim().compareTo(claim) > 0) {
                 throw new IOException(id + " on " + host.appliance() + " has seen claim "

@@ -25,7 +25,7 @@ final class Secondary {
         Entry entry = volumes.settle(id);
         Running running = volumes.running(id);
         if (running.role() == Role.PRIMARY) {
-            throw new IOException(id + " is primary on " + host.appliance() + ": it takes no writes of another one");
+            throw new IOException(id + " is primary on " + host.appliance() + " and cannot accept writes from another appliance");
         }
         if (claim.compareTo(entry.claim()) < 0) {
             throw new IOException(id + " on " + host.appliance() + " has seen claim "
@@ -106,7 +106,7 @@ final class Secondary {
                     + claim.tag() + " (it has \"" + running.export() + "\")");
         }
         if (!volumes.connected(id, running)) {
-            throw new IOException(id + ": the mirror to " + host.appliance() + " has ended since");
+            throw new IOException(id + ": the mirror to " + host.appliance() + " has been disconnected");
         }
         Entry entry = volumes.need(id);
         if (entry.sync() != Sync.REPLICATING) {

@@ -83,7 +83,7 @@ final class ServerAdapters {
 
     private void serve(String group, Protocol protocol, Server server) throws IOException {
         if (!Files.isDirectory(NetworkAdapters.groupHost(host.world(), host.appliance(), group))) {
-            throw new IOException("group host " + group + " is not there on " + host.appliance());
+            throw new IOException("the network namespace of group " + group + " does not exist on " + host.appliance());
         }
         for (Share share : server.shares()) {
             String mountPoint = server.mounts().getOrDefault(share.volume(), "");
@@ -193,7 +193,7 @@ final class ServerAdapters {
                 Facts facts = look(r);
                 if (!facts.isNothing()) {
                     throw new IOException(
-                            "no answer inside the group host from " + facts.get("silent") + " on " + host.appliance());
+                            "no response in the group's network namespace from " + facts.get("silent") + " on " + host.appliance());
                 }
             }
 

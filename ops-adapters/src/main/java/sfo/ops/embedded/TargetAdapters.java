@@ -68,7 +68,7 @@ final class TargetAdapters {
 
     private void serve(String group, Server server) throws IOException {
         if (!Files.isDirectory(NetworkAdapters.groupHost(host.world(), host.appliance(), group))) {
-            throw new IOException("group host " + group + " is not there on " + host.appliance());
+            throw new IOException("the network namespace of group " + group + " does not exist on " + host.appliance());
         }
         for (IscsiTarget target : server.targets()) {
             for (Lun lun : target.luns()) {
@@ -144,7 +144,7 @@ final class TargetAdapters {
                 Facts facts = look(r);
                 if (!facts.isNothing()) {
                     throw new IOException(
-                            "no answer inside the group host from " + facts.get("silent") + " on " + host.appliance());
+                            "no response in the group's network namespace from " + facts.get("silent") + " on " + host.appliance());
                 }
             }
 

@@ -99,7 +99,7 @@ final class Volumes {
 
     Entry need(VolumeId id) throws IOException {
         return entry(id)
-                .orElseThrow(() -> new IOException(id + " was never made on " + appliance + "; see: sfo status"));
+                .orElseThrow(() -> new IOException(id + " was never created on " + appliance + "; see: sfo status"));
     }
 
     void record(VolumeId id, Entry entry) throws IOException {
@@ -194,7 +194,7 @@ final class Volumes {
             }
             if (entry.sync() == Sync.BLOCKED) {
                 throw new IOException(
-                        id + " blocks on " + appliance + " until its mirror is back: its policy is not solo");
+                        id + " is blocking writes on " + appliance + " until its mirror reconnects: its policy does not allow standalone operation");
             }
             if (byClient && !entry.written()) {
                 record(id, entry.writtenTo());
@@ -212,7 +212,7 @@ final class Volumes {
     static Path inside(Path root, String file) throws IOException {
         Path path = root.resolve(file).normalize();
         if (!path.startsWith(root)) {
-            throw new IOException("path \"" + file + "\": expected one below the volume's root");
+            throw new IOException("path \"" + file + "\": expected a path below the volume's root");
         }
         return path;
     }
