@@ -109,7 +109,7 @@ class BackupVaultTest {
         assertThat(again.newest("a")).isEmpty();
         assertThat(again.all())
                 .singleElement()
-                .satisfies(k -> assertThat(k.detail()).contains("torn"));
+                .satisfies(k -> assertThat(k.detail()).contains("truncated"));
         BackupRef next =
                 again.make(FIRST, false, Optional.empty()).orElseThrow().ref();
         assertThat(next).isEqualTo(new BackupRef("a", ref.epoch(), ref.sequence() + 1));
@@ -139,7 +139,7 @@ class BackupVaultTest {
         BackupMessage.Parts parts = everything(forger, forged);
         assertThatThrownBy(() -> keeper.receive("a", parts))
                 .isInstanceOf(BadBackup.class)
-                .hasMessageContaining("was not issued by this group's authority");
+                .hasMessageContaining("was not issued by this cluster's certificate authority");
 
         BackupHeader next = sender.make(SECOND, true, Optional.empty()).orElseThrow();
         BackupMessage.Parts sent = everything(sender, next);
@@ -149,11 +149,11 @@ class BackupVaultTest {
         assertThat(later).isNotEqualTo(sent.header());
         assertThatThrownBy(() -> keeper.receive("a", changed))
                 .isInstanceOf(BadBackup.class)
-                .hasMessageContaining("its signature is not one of a's key");
+                .hasMessageContaining("signature does not match the key of a");
 
         assertThatThrownBy(() -> keeper.receive("c", sent))
                 .isInstanceOf(BadBackup.class)
-                .hasMessageContaining("each sends its own only");
+                .hasMessageContaining("may only send its own");
         assertThat(keeper.newest("a").orElseThrow().ref()).isEqualTo(good);
         assertThat(keeper.show("a", 1)).isEqualTo(FIRST);
     }
@@ -229,7 +229,7 @@ class BackupVaultTest {
                         "- files.x: \"1\"",
                         "+ files.y: \"2\"",
                         "  groups[media].shares[films].readOnly: false -> true");
-        assertThatThrownBy(() -> vault.diff("a", 1, 9)).hasMessageContaining("expected one of [1, 2]: sfo backup list");
+        assertThatThrownBy(() -> vault.diff("a", 1, 9)).hasMessageContaining("expected one of [1, 2]; see: sfo backup list");
     }
 
     @Test

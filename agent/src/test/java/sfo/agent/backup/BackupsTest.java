@@ -107,7 +107,7 @@ class BackupsTest {
         assertThat(b().<Backups.Verified>ask(Backups.VerifyNow::new)).isEqualTo(new Backups.Verified(2, List.of()));
         assertThatThrownBy(() -> b().<Inventory>ask(r -> new Backups.Show("a", 7, r)))
                 .isInstanceOf(ExecutionException.class)
-                .hasMessageContaining("no good config backup 7 of a is kept here; expected one of [1, 2]");
+                .hasMessageContaining("no valid config backup 7 of a is stored on this appliance; expected one of [1, 2]");
     }
 
     @Test
@@ -220,7 +220,7 @@ class BackupsTest {
         Backups.Sent alone = a().ask(Backups.BackupNow::new);
         assertThat(alone.outcomes()).singleElement().satisfies(o -> {
             assertThat(o.fate()).isEqualTo(Backups.Fate.UNREACHABLE);
-            assertThat(o.detail()).contains("as soon as it answers");
+            assertThat(o.detail()).contains("when the peer responds");
         });
 
         startB();
@@ -313,7 +313,7 @@ class BackupsTest {
         Backups.Sent sent = a().ask(Backups.BackupNow::new);
         assertThat(sent.outcomes()).singleElement().satisfies(o -> {
             assertThat(o.fate()).isEqualTo(Backups.Fate.REFUSED);
-            assertThat(o.detail()).contains("was not issued by this group's authority", "is still there");
+            assertThat(o.detail()).contains("was not issued by this cluster's certificate authority", "keeps its previous backup");
         });
         assertThat(b().<Backups.Found>ask(r -> new Backups.NewestFor("a", "media", r))
                         .inventory())

@@ -37,7 +37,7 @@ class FullDiskTest {
 
             assertThatThrownBy(() -> vault.make(tooLarge, true, Optional.empty()))
                     .isInstanceOf(IOException.class)
-                    .hasMessageContaining("can't write")
+                    .hasMessageContaining("cannot write")
                     .hasMessageContaining("No space left");
             assertThat(vault.newest("a").orElseThrow().ref()).isEqualTo(good);
             assertThat(vault.verify()).isEqualTo(new Backups.Verified(1, java.util.List.of()));

@@ -23,7 +23,7 @@ class DataFolderTest {
             assertThat(first).isNotNull();
             assertThatThrownBy(() -> DataFolder.open(data))
                     .isInstanceOf(StartRefused.class)
-                    .hasMessageContaining("another agent runs in " + data + " with pid "
+                    .hasMessageContaining("another agent is running in " + data + " with pid "
                             + ProcessHandle.current().pid());
             // the refused one must not have released the first one's lock
             assertThatThrownBy(() -> DataFolder.open(data)).isInstanceOf(StartRefused.class);
@@ -75,7 +75,7 @@ class DataFolderTest {
             }
             assertThatThrownBy(() -> DataFolder.open(small.resolve("data")))
                     .isInstanceOf(StartRefused.class)
-                    .hasMessageContaining("is full: the journal needs 512 KiB and 4 files: make room");
+                    .hasMessageContaining("is full: the journal needs 512 KiB and 4 files; free disk space");
 
             Files.delete(small.resolve("more"));
             try (DataFolder data = DataFolder.open(small.resolve("data"))) {

@@ -96,7 +96,7 @@ class JournalTest {
             assertThatThrownBy(() -> Journal.check(data, "a", false))
                     .isInstanceOf(StartRefused.class)
                     .hasMessageContaining("\"sfo.protocol.events.GroupEvent$Moved#2\" (number 8 of group-web)")
-                    .hasMessageContaining("install that version again");
+                    .hasMessageContaining("Install that version");
         }
         assertThat(data.resolve("journal.repaired")).doesNotExist();
         try (DB db = JniDBFactory.factory.open(journal.toFile(), new Options())) {
@@ -303,8 +303,8 @@ class JournalTest {
 
         assertThatThrownBy(() -> Journal.check(data, "a", false))
                 .isInstanceOf(StartRefused.class)
-                .hasMessageContaining("is not repaired before a copy of it is kept")
-                .hasMessageContaining("Make room on the disk of " + data);
+                .hasMessageContaining("was not repaired, because creating a safety copy failed")
+                .hasMessageContaining("Free space on the disk of " + data);
         assertThat(log).hasBinaryContent(damaged);
         try (Stream<Path> all = Files.list(data)) {
             assertThat(all.map(f -> f.getFileName().toString())).noneMatch(name -> name.contains("damaged"));
@@ -362,7 +362,7 @@ class JournalTest {
         write(1);
         assertThatThrownBy(() -> Journal.check(data, "a", false))
                 .isInstanceOf(StartRefused.class)
-                .hasMessageContaining("is the journal of the appliance \"b\", and this one is \"a\"");
+                .hasMessageContaining("is the journal of the appliance \"b\", but this appliance is \"a\"");
         assertThat(Journal.check(data, "b", false)).isEmpty();
         assertThat(read(0)).contains("event 0");
     }

@@ -100,7 +100,7 @@ class KeysTest {
     void aCertificateOfAnotherApplianceIsRefused() {
         assertThatThrownBy(() -> Tls.check(TestKeys.in(folder, "a"), "b"))
                 .isInstanceOf(StartRefused.class)
-                .hasMessageContaining("is the certificate of \"a\", and this appliance is \"b\"");
+                .hasMessageContaining("is the certificate of \"a\", but this appliance is \"b\"");
     }
 
     @Test

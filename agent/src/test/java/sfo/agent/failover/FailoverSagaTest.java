@@ -111,7 +111,7 @@ class FailoverSagaTest {
         assertThat(looked(ref)).isEmpty();
 
         host.there.remove("server");
-        assertThat(looked(ref)).containsExactly("group host server: is no longer as it was served");
+        assertThat(looked(ref)).containsExactly("group host server: is no longer in the expected state");
         assertThat(host.there).doesNotContain("server");
         assertThat(looked(ref)).isEmpty();
         assertThat(host.there).contains("server");
@@ -127,7 +127,7 @@ class FailoverSagaTest {
         assertThat(looked(ref)).hasSize(1).allMatch(text -> text.startsWith("group host server: "));
         assertThat(looked(ref)).isEmpty();
         host.failing.put("inspect one", 1);
-        assertThat(looked(ref)).hasSize(1).allMatch(text -> text.contains("can't be looked at"));
+        assertThat(looked(ref)).hasSize(1).allMatch(text -> text.contains("probe failed"));
     }
 
     @Test

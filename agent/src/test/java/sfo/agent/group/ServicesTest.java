@@ -263,7 +263,7 @@ class ServicesTest {
         ActorRef<Services.Command> a = agent("a");
         a.tell(serving(offsite));
         awaitLoaded(a, 1);
-        assertThat(run(a, "offsite").join().text()).contains("all of it");
+        assertThat(run(a, "offsite").join().text()).contains("full copy");
         assertThat(run(a, "offsite").join().exit()).isEqualTo(ExitCode.DONE);
         String last = volume.sent.get(1);
         volume.cutOff = true;
@@ -276,7 +276,7 @@ class ServicesTest {
         b.tell(serving(offsite));
         awaitLoaded(b, 1);
         Answer went = run(b, "offsite").join();
-        assertThat(went.text()).contains("what changed since " + last, "removed there");
+        assertThat(went.text()).contains("incremental since " + last, "removed from the destination");
         assertThat(volume.began.get(2)).isEqualTo(last);
         assertThat(volume.sent).as("its retention, there").hasSize(2).contains(last);
         assertThat(volume.did).as("the next one begins here").hasSize(2).contains(volume.sent.get(1));
@@ -301,7 +301,7 @@ class ServicesTest {
         Answer answer = run(a, "s").join();
         assertThat(volume.did).hasSize(1);
         assertThat(answer.exit()).isEqualTo(ExitCode.NEEDS_ATTENTION);
-        assertThat(answer.text()).contains(volume.did.get(0), "will not know of it", "no space left");
+        assertThat(answer.text()).contains(volume.did.get(0), "failed to record this run", "no space left");
         volume.full = false;
         assertThat(run(a, "s").join().exit()).isEqualTo(ExitCode.DONE);
         assertThat(outcome("s")).containsExactly(Outcome.DONE, Outcome.FAILED);
@@ -318,7 +318,7 @@ class ServicesTest {
             assertThat(reason.code()).isEqualTo("AUTO-NOT-RESUMED");
             assertThat(reason.text()).contains("cannot read s.json");
         });
-        assertThat(run(a, "s").join().text()).contains("have not resumed here: cannot read s.json");
+        assertThat(run(a, "s").join().text()).contains("have not resumed on this appliance: cannot read s.json");
         assertThat(volume.did).isEmpty();
     }
 
@@ -333,9 +333,9 @@ class ServicesTest {
         volume.taken = true;
         a.tell(new Services.Serving("g1", Optional.empty()));
         volume.held.countDown();
-        assertThat(run.join().text()).contains("did not end");
+        assertThat(run.join().text()).contains("did not finish");
         assertThat(outcome("s")).containsExactly(Outcome.RUNNING);
-        assertThat(run(a, "s").join().text()).contains("have not resumed here");
+        assertThat(run(a, "s").join().text()).contains("have not resumed on this appliance");
     }
 
     private List<Outcome> outcome(String service) {

@@ -78,13 +78,13 @@ class SidesTest {
     @Test
     void allPiecesAreComparedToTheLast() throws Exception {
         pieces(2 * Sides.AT_ONCE + 3);
-        assertThat(compare()).isEqualTo("the same on a and b, by checksums of 35 pieces");
+        assertThat(compare()).isEqualTo("identical on a and b (checksums of 35 chunks compared)");
         assertThat(asked).isEqualTo(3);
         there.set(34, -1L);
         assertThatThrownBy(this::compare)
                 .hasMessageContaining("not the same on a and b: 1 pieces differ, at byte " + (34L << 20));
         here.remove(34);
-        assertThatThrownBy(this::compare).hasMessageContaining("not equally large");
+        assertThatThrownBy(this::compare).hasMessageContaining("differ in size");
     }
 
     @Test
@@ -100,7 +100,7 @@ class SidesTest {
                     there.set(3, 77L);
                     return before;
                 });
-        assertThat(late.compare(GROUP, TANK, () -> {})).startsWith("the same on a and b");
+        assertThat(late.compare(GROUP, TANK, () -> {})).startsWith("identical on a and b");
         assertThat(asked).isGreaterThan(1);
     }
 
@@ -121,7 +121,7 @@ class SidesTest {
                     link = "link-2";
                     return answer(first, count);
                 });
-        assertThatThrownBy(() -> broken.compare(GROUP, TANK, () -> {})).hasMessageContaining("broke off");
+        assertThatThrownBy(() -> broken.compare(GROUP, TANK, () -> {})).hasMessageContaining("was interrupted");
         sync = MirrorState.Sync.SOLO;
         assertThat(sides().comparable("g1", TANK)).isFalse();
         assertThatThrownBy(() -> sides().compare(GROUP, TANK, () -> {
@@ -134,6 +134,6 @@ class SidesTest {
                 (g, v, first, count, c) -> part(here, first, count),
                 (a, g, v, first, count) -> CompletableFuture.failedFuture(new HostException("bad sector")));
         assertThatThrownBy(() -> refusing.compare(GROUP, TANK, () -> {}))
-                .hasMessageContaining("b cannot read its side of volume tank: bad sector");
+                .hasMessageContaining("b cannot read its replica of volume tank: bad sector");
     }
 }

@@ -123,7 +123,7 @@ class EmbeddedHostTest {
         pair.world.cutPower("a");
         assertThatThrownBy(() -> handle.write(12, Pair.bytes("!")))
                 .isInstanceOf(ConnectException.class)
-                .hasMessageContaining("nobody answers for 10.77.0.100");
+                .hasMessageContaining("no appliance answers on 10.77.0.100");
         Pair.serve(pair.b, B2);
         assertThat(new String(handle.read(0, 12), java.nio.charset.StandardCharsets.UTF_8))
                 .isEqualTo("acknowledged");
@@ -143,7 +143,7 @@ class EmbeddedHostTest {
         assertThatThrownBy(
                         () -> Pair.apply(pair.b, new Resource.OpenInterface(GROUP, Pair.definition(), "b", List.of())))
                 .isInstanceOf(HostException.class)
-                .hasMessageContaining("must go before fo0 opens here");
+                .hasMessageContaining("must be released before fo0 can be opened");
         assertThat(pair.world.holders(ADDRESS)).hasSize(1);
         pair.world.cutPower("a");
         Pair.apply(pair.b, free);
@@ -162,7 +162,7 @@ class EmbeddedHostTest {
         assertThatThrownBy(
                         () -> Pair.apply(pair.b, new Resource.OpenInterface(GROUP, Pair.definition(), "b", List.of())))
                 .isInstanceOf(HostException.class)
-                .hasMessageContaining("group host web is not there on b");
+                .hasMessageContaining("network namespace of group web does not exist on b");
         Pair.apply(pair.b, new Resource.GroupHost(GROUP));
         assertThatThrownBy(() -> Pair.apply(pair.b, Pair.plan(pair.b, B2).get(5)))
                 .isInstanceOf(HostException.class)
@@ -188,7 +188,7 @@ class EmbeddedHostTest {
         assertThat(restarted.bootIdentity()).isEqualTo(boot);
         assertThat(pair.read(1)).isEqualTo("x");
         pair.world.cutPower("a");
-        assertThatThrownBy(() -> Pair.state(restarted)).hasMessageContaining("a has no power");
+        assertThatThrownBy(() -> Pair.state(restarted)).hasMessageContaining("a is powered off");
         EmbeddedHost booted = pair.open("a");
         assertThat(booted.bootIdentity()).isNotEqualTo(boot);
         for (Resource resource : Pair.plan(booted, A1)) {
@@ -200,7 +200,7 @@ class EmbeddedHostTest {
                     .as(resource.title() + " " + facts)
                     .isTrue();
         }
-        assertThatThrownBy(() -> Pair.state(restarted)).hasMessageContaining("switched on again");
+        assertThatThrownBy(() -> Pair.state(restarted)).hasMessageContaining("power-cycled");
     }
 
     @Test
@@ -284,7 +284,7 @@ class EmbeddedHostTest {
         assertThatThrownBy(() -> client.open(ADDRESS, Pair.share().protocol(), "s", "../.sfo/claim")
                         .write(0, Pair.bytes("x")))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("expected one below");
+                .hasMessageContaining("expected a path below");
         assertThatThrownBy(() ->
                         client.open(ADDRESS, Pair.share().protocol(), "t", "f").read(0, 1))
                 .hasMessageContaining("share \"t\" is not served");

@@ -88,7 +88,7 @@ class EmbeddedMirrorTest {
         Claim next = new Claim(2, "a", "again");
         Pair.apply(pair.a, new Resource.PrimaryVolume(GROUP, blocking, "a", next));
         pair.world.cutLink("a", "b");
-        assertThatThrownBy(() -> pair.handle().write(0, Pair.bytes("alone"))).hasMessageContaining("blocks on a");
+        assertThatThrownBy(() -> pair.handle().write(0, Pair.bytes("alone"))).hasMessageContaining("is blocking writes on a");
         assertThat(Pair.sync(pair.a)).isEqualTo(Sync.BLOCKED);
         assertThat(Files.readString(file("a"))).isEqualTo("first");
     }
@@ -160,7 +160,7 @@ class EmbeddedMirrorTest {
         Pair.apply(pair.b, primary("b", A3));
         String mount = pair.b.mountPoint(GROUP, "tank").toString();
         assertThatThrownBy(() -> Pair.apply(pair.b, new Resource.MountedVolume(GROUP, volume(), mount, A3)))
-                .hasMessageContaining("carries claim 9-a-nine");
+                .hasMessageContaining("has claim 9-a-nine");
     }
 
     @Test
@@ -174,7 +174,7 @@ class EmbeddedMirrorTest {
         Pair.revert(pair.b, primary("b", B2), Facts.of("role", "idle"));
         Target target = pair.b.mirror().openTarget(GROUP, volume(), A3, false, call());
         assertThatThrownBy(() -> Pair.connect(pair.a, pair.b, A1, target))
-                .hasMessageContaining("another claim was made since");
+                .hasMessageContaining("a newer claim exists");
     }
 
     @Test
@@ -252,7 +252,7 @@ class EmbeddedMirrorTest {
         String link = Pair.state(pair.a).link();
         pair.world.cutLink("a", "b");
         assertThatThrownBy(() -> pair.b.mirror().targetSynced(GROUP, volume(), A1, link, call()))
-                .hasMessageContaining("has ended since");
+                .hasMessageContaining("has been disconnected");
     }
 
     @Test
@@ -294,7 +294,7 @@ class EmbeddedMirrorTest {
         assertThatThrownBy(() -> pair.a.mirror().destroy(GROUP, volume(), call()))
                 .hasMessageContaining("is primary on a");
         assertThatThrownBy(() -> pair.a.mirror().format(GROUP, volume(), call()))
-                .hasMessageContaining("has something on it: data");
+                .hasMessageContaining("is not empty: data");
         pair.b.mirror().destroy(GROUP, volume(), call());
         assertThat(Pair.sync(pair.b)).isEqualTo(Sync.NEW);
         assertThatThrownBy(() -> Pair.revert(pair.a, primary("a", A1), Facts.of("role", "idle")))
