@@ -86,7 +86,7 @@ public final class Sfo {
             JsonNode node = output.ok() ? Json.MAPPER.readTree(output.out()) : MissingNode.getInstance();
             return node.has("body") ? node.get("body") : node;
         } catch (JsonProcessingException e) {
-            throw new IOException("sfo status --json did not return JSON: " + output.out(), e);
+            throw new IOException("the status output is not valid JSON: " + output.out(), e);
         }
     }
 

@@ -272,7 +272,7 @@ class EmbeddedHostTest {
         Resource server = Pair.plan(pair.b, B2).get(8);
         assertThatThrownBy(() -> Pair.apply(pair.b, server))
                 .isInstanceOf(HostException.class)
-                .hasMessageContaining("luns/vm-1 is not there");
+                .hasMessageContaining("luns/vm-1 does not exist");
         Resource asked = new Resource.AnsweringTargets(GROUP, List.of(Pair.target()), ADDRESS);
         assertThatThrownBy(() -> Pair.apply(pair.b, asked)).hasMessageContaining("vm LUN 1");
     }

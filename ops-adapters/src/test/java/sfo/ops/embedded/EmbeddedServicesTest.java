@@ -92,7 +92,7 @@ class EmbeddedServicesTest {
         runs.removeSnapshot(GROUP, snap, "s-1", call());
         assertThat(onB().resolve(".snapshots")).isEmptyDirectory();
         assertThat(runs.scrub(GROUP, let(service(Kind.SCRUB, "", Selection.NONE)), call()))
-                .endsWith("no error");
+                .endsWith("no errors");
         Pair.revert(pair.a, new Resource.AutoServices(GROUP, List.of()), Facts.NOTHING);
         assertThatThrownBy(() -> runs.snapshots(GROUP, snap, call())).isInstanceOf(TakenAway.class);
     }
