@@ -33,7 +33,7 @@ public record Call(String tag, long deadlineNanos, Consumer<String> progress) {
     /** @throws HostException if nothing is left */
     public void check(String doing) throws HostException {
         if (left().isZero()) {
-            throw new HostException("time ran out while " + doing);
+            throw new HostException("timed out while " + doing);
         }
     }
 }

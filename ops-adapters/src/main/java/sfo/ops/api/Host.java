@@ -87,7 +87,7 @@ public interface Host {
      */
     default String join(Requests.Join join, Path state, Call call) throws HostException {
         throw new HostException(
-                "this host has no Samba that could join " + join.domain().realm());
+                "this host has no Samba server to join to domain " + join.domain().realm());
     }
 
     /** What the program behind a plugin says of its version; empty if there is none, or it says nothing. Starts it. */

@@ -12,7 +12,7 @@ import sfo.protocol.plan.Resource;
 
 /** The host of an agent that only votes: nothing of it is offered, and nothing ever touched. */
 public final class NoHost implements Host {
-    private static final String WHY = "this agent only votes, and does nothing to its host";
+    private static final String WHY = "this agent is a witness: it only votes and does not manage resources";
 
     @Override
     public List<Adapter<? extends Resource>> adapters() {

@@ -53,7 +53,7 @@ final class Archive {
         String directory = "/sfo-conflict-" + STAMP.format(newest);
         for (int number = 1; !conflicts.isEmpty(); number++) {
             if (number > MAX_CONFLICTS) {
-                throw new HostException("cannot archive " + conflicts.get(0).path() + ": its path is taken in "
+                throw new HostException("cannot archive " + conflicts.get(0).path() + ": its path already exists in "
                         + MAX_CONFLICTS + " directories named " + to.text() + directory
                         + "*. Rename the file or move those directories.");
             }

@@ -52,23 +52,23 @@ final class Copying {
         Path folder = root.resolve(service.path());
         try {
             if (!Files.isDirectory(folder)) {
-                throw new HostException("path \"" + service.path() + "\": expected a folder of volume "
-                        + service.volume() + "; there is none");
+                throw new HostException("path \"" + service.path() + "\": expected a directory on volume "
+                        + service.volume() + "; the directory does not exist");
             }
             if (!folder.toRealPath().startsWith(root.toRealPath())) {
-                throw new HostException("path \"" + service.path() + "\": expected a folder of volume "
-                        + service.volume() + "; it leads out of it");
+                throw new HostException("path \"" + service.path() + "\": expected a directory on volume "
+                        + service.volume() + "; the path resolves to a location outside the volume");
             }
             return folder;
         } catch (IOException e) {
-            throw new HostException("cannot look at " + folder + ": " + e.getMessage(), e);
+            throw new HostException("cannot access " + folder + ": " + e.getMessage(), e);
         }
     }
 
     /** A folder is never made: where nothing is mounted, it would fill what is below. */
     void check(String group, AutoService service) throws HostException {
         if (!lacks().isEmpty()) {
-            throw new HostException("no " + String.join(", ", lacks()));
+            throw new HostException("missing " + String.join(", ", lacks()));
         }
         Path source = source(group, service);
         Destination to = Destination.parse(service.destination());
@@ -79,15 +79,15 @@ final class Copying {
         try {
             if (!Files.isDirectory(folder)) {
                 throw new HostException(
-                        "destination " + folder + " is no folder here: mount or make it, on each appliance");
+                        "destination " + folder + " is not a directory on this appliance; mount or create it on each appliance");
             }
             Path real = folder.toRealPath();
             Path root = place.root(group, service.volume()).toRealPath();
             if (real.startsWith(root) || source.toRealPath().startsWith(real)) {
-                throw new HostException("destination " + folder + ": expected one outside of the volume");
+                throw new HostException("destination " + folder + ": expected a directory outside the volume");
             }
         } catch (IOException e) {
-            throw new HostException("cannot look at " + folder + ": " + e.getMessage(), e);
+            throw new HostException("cannot access " + folder + ": " + e.getMessage(), e);
         }
     }
 

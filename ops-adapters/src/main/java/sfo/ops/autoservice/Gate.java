@@ -72,7 +72,7 @@ final class Gate {
         synchronized (this) {
             if (!lets(group, service)) {
                 throw new TakenAway(
-                        "auto-service " + service.name() + " of group " + group + " may not run here, or no longer");
+                        "auto-service " + service.name() + " of group " + group + " is not currently allowed to run on this appliance");
             }
             inside.merge(tag, 1, Integer::sum);
         }
@@ -136,7 +136,7 @@ final class Gate {
             exec.endOrphans(tag, call);
         }
         while (isInside(tag)) {
-            call.check("ending auto-service " + service.name());
+            call.check("stopping auto-service " + service.name());
             exec.endOrphans(tag, call);
         }
         if (service.kind() == AutoService.Kind.SNAP) {
@@ -154,7 +154,7 @@ final class Gate {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new HostException("interrupted while auto-services were ended", e);
+            throw new HostException("interrupted while stopping auto-services", e);
         }
         return inside.getOrDefault(tag, 0) > 0;
     }

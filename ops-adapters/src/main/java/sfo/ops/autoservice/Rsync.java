@@ -126,7 +126,7 @@ final class Rsync {
     /** Quotes only the end of the output, which may have a line for every file. */
     static HostException failure(String tool, Exec.Output output) {
         String text = (output.err().isBlank() ? output.out() : output.err()).strip();
-        return new HostException(tool + " ended with " + output.exit() + ": "
+        return new HostException(tool + " exited with status " + output.exit() + ": "
                 + (text.length() > LONGEST_ERROR ? "…" + text.substring(text.length() - LONGEST_ERROR) : text));
     }
 

@@ -99,14 +99,14 @@ public final class VolumeServices implements ServiceRuns {
         Path root = place.root(group, service.volume());
         return place.snapshots(group, service.volume())
                 .orElseThrow(() -> new HostException("the file system at " + root
-                        + " takes no snapshots and has no checksums; expected btrfs or ZFS"));
+                        + " does not support snapshots or checksums; expected btrfs or ZFS"));
     }
 
     private Snapshots any(String group, AutoService service) throws HostException {
         Path root = place.root(group, service.volume());
         return place.anySnapshots(group, service.volume())
                 .orElseThrow(() -> new HostException("the file system at " + root
-                        + " takes no snapshots; expected btrfs, ZFS, or one on our own mirror"));
+                        + " does not support snapshots; expected btrfs, ZFS, or a file system on the built-in mirror"));
     }
 
     @Override

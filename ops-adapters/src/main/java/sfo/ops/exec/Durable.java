@@ -16,7 +16,7 @@ public final class Durable {
     public static void write(Path file, byte[] content) throws IOException {
         Path folder = file.toAbsolutePath().getParent();
         if (folder == null) {
-            throw new IOException("no folder for " + file);
+            throw new IOException("no parent directory for " + file);
         }
         Files.createDirectories(folder);
         Path aside = folder.resolve(file.getFileName() + ".new");

@@ -112,7 +112,7 @@ public final class Exec {
             StringBuilder err = new StringBuilder();
             for (Process process : processes) {
                 if (!process.waitFor(call.left().toMillis() + 1, TimeUnit.MILLISECONDS)) {
-                    throw new HostException("time ran out while running " + words);
+                    throw new HostException("timed out while running " + words);
                 }
                 exit = process.exitValue() == 0 ? exit : process.exitValue();
             }
@@ -127,9 +127,9 @@ public final class Exec {
             Thread.currentThread().interrupt();
             throw ended(processes, run, new HostException("interrupted while running " + words, e));
         } catch (ExecutionException e) {
-            throw ended(processes, run, new HostException("output of " + words + ": " + e, e));
+            throw ended(processes, run, new HostException("cannot read the output of " + words + ": " + e, e));
         } catch (TimeoutException e) {
-            String why = " ended with " + last.exitValue() + ", but a child of it keeps its output open";
+            String why = " exited with status " + last.exitValue() + ", but a child process is keeping its output open";
             throw ended(processes, run, new HostException(words + why, e));
         }
     }
@@ -163,7 +163,7 @@ public final class Exec {
         if (!output.ok()) {
             String words = (output.err().isBlank() ? output.out() : output.err()).strip();
             throw new HostException(
-                    String.join(" ", argv) + " ended with " + output.exit() + (words.isEmpty() ? "" : ": " + words));
+                    String.join(" ", argv) + " exited with status " + output.exit() + (words.isEmpty() ? "" : ": " + words));
         }
         return output.out();
     }
@@ -176,7 +176,7 @@ public final class Exec {
     public void tell(Call call, String... argv) throws HostException {
         String said = need(call, argv);
         if (!said.isEmpty()) {
-            throw new HostException(String.join(" ", argv) + " says: " + said.strip());
+            throw new HostException(String.join(" ", argv) + " printed unexpected output: " + said.strip());
         }
     }
 
@@ -273,7 +273,7 @@ public final class Exec {
         for (List<ProcessHandle> found = carriers(variable, value);
                 !found.isEmpty();
                 found = carriers(variable, value)) {
-            call.check("ending what " + variable + "=" + value + " left behind");
+            call.check("stopping leftover processes with " + variable + "=" + value);
             found.forEach(ProcessHandle::destroyForcibly);
             for (ProcessHandle process : found) {
                 awaitEnd(process, variable + "=" + value, call);
@@ -288,9 +288,9 @@ public final class Exec {
             process.onExit().get(call.left().toMillis() + 1, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new HostException("interrupted while ending process " + process.pid(), e);
+            throw new HostException("interrupted while stopping process " + process.pid(), e);
         } catch (ExecutionException | TimeoutException e) {
-            throw new HostException("process " + process.pid() + " of " + what + " cannot be ended", e);
+            throw new HostException("cannot stop process " + process.pid() + " of " + what, e);
         }
     }
 

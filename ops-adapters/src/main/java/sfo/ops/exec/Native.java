@@ -146,7 +146,7 @@ public final class Native {
             if (e.getErrorCode() == EBUSY) {
                 return true;
             }
-            throw new IOException("open of " + device + ": " + e.getMessage(), e);
+            throw new IOException("cannot open " + device + ": " + e.getMessage(), e);
         }
     }
 
@@ -159,7 +159,7 @@ public final class Native {
         try {
             fd = C.open(file.toString(), O_CLOEXEC);
         } catch (LastErrorException e) {
-            throw new IOException("open of " + file + ": " + e.getMessage(), e);
+            throw new IOException("cannot open " + file + ": " + e.getMessage(), e);
         }
         try {
             return C.lseek(fd, from, SEEK_DATA);
@@ -286,7 +286,7 @@ public final class Native {
     /** Nothing to bound, if it is no TCP socket, or none any more. */
     private static void refused(int fd, LastErrorException e) throws IOException {
         if (!NOT_THIS.contains(e.getErrorCode())) {
-            throw new IOException("the silence of socket " + fd + " cannot be bounded: " + e.getMessage(), e);
+            throw new IOException("cannot set TCP timeouts on socket " + fd + ": " + e.getMessage(), e);
         }
     }
 

@@ -22,15 +22,15 @@ public final class SecretFile {
     public static List<String> lines(Path file) throws HostException {
         try {
             if (!ITS_OWNERS.containsAll(Files.getPosixFilePermissions(file))) {
-                throw new HostException(file + " is open to others: chmod 600 " + file);
+                throw new HostException(file + " is accessible to other users; run: chmod 600 " + file);
             }
             // a pipe would be waited for for ever
             if (!Files.isRegularFile(file) || Files.size(file) > MOST_BYTES) {
-                throw new HostException(file + ": expected a plain file of at most " + (MOST_BYTES >> 10) + " KiB");
+                throw new HostException(file + ": expected a regular file of at most " + (MOST_BYTES >> 10) + " KiB");
             }
             return Files.readAllLines(file);
         } catch (IOException e) {
-            throw new HostException("the secrets in " + file + " can't be read: " + e, e);
+            throw new HostException("cannot read the secrets in " + file + ": " + e, e);
         }
     }
 }

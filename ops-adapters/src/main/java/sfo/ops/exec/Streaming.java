@@ -49,17 +49,17 @@ public final class Streaming implements AutoCloseable {
         }
         try {
             if (!process.waitFor(call.left().toMillis() + 1, TimeUnit.MILLISECONDS)) {
-                throw new HostException("time ran out while running " + words);
+                throw new HostException("timed out while running " + words);
             }
             if (process.exitValue() != 0) {
-                throw new HostException(words + " ended with " + process.exitValue() + ": "
+                throw new HostException(words + " exited with status " + process.exitValue() + ": "
                         + errors.get(1, TimeUnit.SECONDS).strip());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new HostException("interrupted while running " + words, e);
         } catch (ExecutionException | TimeoutException e) {
-            throw new HostException(words + " ended with " + process.exitValue() + ", and its errors are not known", e);
+            throw new HostException(words + " exited with status " + process.exitValue() + "; its error output could not be read", e);
         }
     }
 

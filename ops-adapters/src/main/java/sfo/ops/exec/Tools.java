@@ -25,7 +25,7 @@ public final class Tools {
     public static List<Lack> lacks(Map<String, String> packages, boolean fuse, String... modules) {
         List<Lack> lacks = new ArrayList<>();
         if (!Integer.valueOf(0).equals(uid())) {
-            lacks.add(new Lack("the rights of root", "run the agent as root"));
+            lacks.add(new Lack("root privileges", "run the agent as root"));
         }
         new TreeMap<>(packages).forEach((tool, owner) -> {
             if (Exec.find(tool).isEmpty()) {
@@ -38,8 +38,8 @@ public final class Tools {
         for (String module : modules) {
             if (!hasModule(module)) {
                 lacks.add(new Lack(
-                        "the kernel's module " + module,
-                        "boot a kernel that has it, such as that of linux-image-amd64"));
+                        "the kernel module " + module,
+                        "boot a kernel that includes this module, such as linux-image-amd64"));
             }
         }
         return lacks;

@@ -95,7 +95,7 @@ public final class Faults {
         } else if (what.matches("hang-ms \\d{1,9}")) {
             hang(Long.parseLong(what.substring(8)), kind, call);
         } else {
-            throw new HostException(file + " says \"" + text
+            throw new HostException(file + " contains \"" + text
                     + "\": expected [apply|revert] [before|after] and then fail, die or hang-ms N");
         }
     }
@@ -105,9 +105,9 @@ public final class Faults {
             TimeUnit.MILLISECONDS.sleep(Math.min(millis, call.left().toMillis() + 1));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new HostException("interrupted while an injected fault made " + kind + " hang", e);
+            throw new HostException("interrupted during an injected hang of " + kind, e);
         }
-        call.check("an injected fault made " + kind + " hang");
+        call.check("waiting in an injected hang of " + kind);
     }
 
     /** {@code inner} with this hook around its acts. */

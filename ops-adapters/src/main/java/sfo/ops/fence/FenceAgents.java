@@ -57,8 +57,8 @@ public final class FenceAgents implements FenceDevices {
         if (said.exit() == ON && SAYS_ON.matcher(said.out()).find()) {
             return new Finding(false, words);
         }
-        throw new HostException(fence.agent() + " does not say whether " + appliance + " is on or off: it ended with "
-                + said.exit() + (words.isEmpty() ? " and said nothing" : ": " + words));
+        throw new HostException(fence.agent() + " did not report whether " + appliance + " is on or off: it exited with status "
+                + said.exit() + (words.isEmpty() ? " and no output" : ": " + words));
     }
 
     @Override
@@ -74,16 +74,16 @@ public final class FenceAgents implements FenceDevices {
         }
         try {
             Finding found = ask(appliance);
-            return new Finding(found.off(), switched + "; then: " + found.detail());
+            return new Finding(found.off(), switched + "; status check: " + found.detail());
         } catch (HostException e) {
-            throw new HostException(switched + "; then: " + e.getMessage(), e);
+            throw new HostException(switched + "; status check: " + e.getMessage(), e);
         }
     }
 
     private Settings.Fence fence(String appliance) throws HostException {
         Settings.Fence fence = fences.get(appliance);
         if (fence == null) {
-            throw new HostException("the settings name no fence device for " + appliance);
+            throw new HostException("no fence device is configured for " + appliance);
         }
         return fence;
     }

@@ -38,7 +38,7 @@ public final class AllocatedFiles implements LunFiles {
         Path fresh = folder.resolve("." + file.getFileName() + ".new");
         try {
             if (!isMounted(mount)) {
-                throw new HostException("nothing is mounted at " + mount + ": type: sfo cdp show " + group);
+                throw new HostException("nothing is mounted at " + mount + "; run: sfo cdp show " + group);
             }
             if (Files.exists(file)) {
                 need(file, lun);
@@ -49,8 +49,8 @@ public final class AllocatedFiles implements LunFiles {
             // fallocate takes all there is before it fails, and so would clients' writes meanwhile
             long free = Files.getFileStore(folder).getUsableSpace();
             if (free < lun.bytes()) {
-                throw new HostException("no room for a disk of " + (lun.bytes() >> 20) + " MiB: volume " + lun.volume()
-                        + " has " + (free >> 20) + " MiB free; make room, or give a smaller size");
+                throw new HostException("not enough space for a LUN of " + (lun.bytes() >> 20) + " MiB: volume " + lun.volume()
+                        + " has " + (free >> 20) + " MiB free; free up space or specify a smaller size");
             }
             exec.need(call, "fallocate", "--length", Long.toString(lun.bytes()), fresh.toString());
             try (FileChannel channel = FileChannel.open(fresh, StandardOpenOption.WRITE)) {
@@ -61,7 +61,7 @@ public final class AllocatedFiles implements LunFiles {
             Durable.sync(mount);
             return true;
         } catch (IOException e) {
-            throw new HostException("cannot make " + file + ": " + e, e);
+            throw new HostException("cannot create " + file + ": " + e, e);
         } finally {
             delete(fresh);
         }
@@ -109,11 +109,11 @@ public final class AllocatedFiles implements LunFiles {
         long bytes = bytes(file);
         if (bytes < 0) {
             throw new HostException("LUN " + lun.number() + ": " + file
-                    + " is not there; if it was moved, put it back: no empty disk is served in its place");
+                    + " does not exist and will not be replaced by an empty LUN; if the file was moved, move it back");
         }
         if (bytes != lun.bytes()) {
-            throw new HostException("LUN " + lun.number() + ": " + file + " has " + bytes + " bytes: expected "
-                    + lun.bytes() + "; move it away, or name that size");
+            throw new HostException("LUN " + lun.number() + ": " + file + " has " + bytes + " bytes, expected "
+                    + lun.bytes() + "; move the file away or specify its actual size");
         }
     }
 

@@ -33,7 +33,7 @@ public final class ChapSecrets {
     public static String given(Path file) throws HostException {
         List<String> lines = SecretFile.lines(file);
         if (lines.size() != 1 || !SECRET.matcher(lines.get(0)).matches()) {
-            throw new HostException(file + ": expected a line of 12 to 255 ASCII characters without space and comma");
+            throw new HostException(file + ": expected a line of 12 to 255 ASCII characters without spaces or commas");
         }
         return lines.get(0);
     }
@@ -46,8 +46,8 @@ public final class ChapSecrets {
                 return given(file);
             }
         }
-        throw new HostException("the secret of CHAP user " + user + " is on none of the volumes " + mounts
-                + "; give the target another one: sfo target set GROUP TARGET --chap-user NAME --chap-secret FILE");
+        throw new HostException("the secret of CHAP user " + user + " was not found on volumes " + mounts
+                + "; to set a new secret, run: sfo target set GROUP TARGET --chap-user NAME --chap-secret FILE");
     }
 
     /** When this returns, it is on the disks below all of these. */

@@ -121,7 +121,7 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
         try {
             change(control, wanted, seen, call);
         } catch (HostException e) {
-            throw new HostException(e.getMessage() + "; it says: " + RunFiles.tail(server.file("output.log")), e);
+            throw new HostException(e.getMessage() + "; tgtd output: " + RunFiles.tail(server.file("output.log")), e);
         }
     }
 
@@ -132,7 +132,7 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
         servers.start(server, List.of("env", socket, "tgtd", "--foreground", "--nr_iothreads", THREADS), seen, call);
         servers.awaitListening(server, PORT, call);
         while (!control.isReady(call)) {
-            call.check("waiting for the iSCSI server of " + server.group() + " to take orders: "
+            call.check("waiting for the iSCSI server of " + server.group() + " to accept commands: "
                     + RunFiles.tail(server.file("output.log")));
             RunFiles.pause();
         }

@@ -79,8 +79,8 @@ public final class KernelIscsiAdapter implements Adapter<IscsiServer> {
         List<ServedTarget> wanted = new ArrayList<>();
         for (IscsiTarget target : resource.targets()) {
             if (!target.clients().isEmpty()) {
-                throw new HostException("target " + target.name() + " is for " + String.join(", ", target.clients())
-                        + ": the kernel's iSCSI server lets initiators in by their names alone; type: sfo target set "
+                throw new HostException("target " + target.name() + " is restricted to " + String.join(", ", target.clients())
+                        + ", but the kernel iSCSI server can restrict access only by initiator name; run: sfo target set "
                         + resource.group() + " " + target.name() + " --everyone");
             }
             wanted.add(ServedTarget.of(target, resource.mounts()));

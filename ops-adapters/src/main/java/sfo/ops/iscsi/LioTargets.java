@@ -112,12 +112,12 @@ final class LioTargets {
         for (String iqn : iqns) {
             String alias = alias(TARGETS.resolve(iqn));
             if (!isOurs(alias) && !isUnfinished(iqn)) {
-                String rename = "make the group's anew with another --iqn";
+                String rename = "recreate the group's target with a different --iqn";
                 taken.add(
                         alias.startsWith(ALIAS)
-                                ? new Lack("target " + iqn + " is served here for group " + alias.split(" ")[1], rename)
+                                ? new Lack("target " + iqn + " is already served on this appliance for group " + alias.split(" ")[1], rename)
                                 : new Lack(
-                                        "target " + iqn + " is one of this host itself",
+                                        "target " + iqn + " already exists in this host's own iSCSI configuration",
                                         "targetcli /iscsi delete " + iqn + ", or " + rename));
             }
         }
@@ -324,7 +324,7 @@ final class LioTargets {
             Files.writeString(file, value, StandardOpenOption.WRITE);
         } catch (IOException e) {
             // not the value: it may be a secret
-            throw new HostException("the kernel's iSCSI server refuses what is written to " + file + ": " + e, e);
+            throw new HostException("the kernel iSCSI server rejected a write to " + file + ": " + e, e);
         }
     }
 
@@ -332,7 +332,7 @@ final class LioTargets {
         try {
             return Files.createDirectories(folder);
         } catch (IOException e) {
-            throw new HostException("the kernel's iSCSI server refuses " + folder + ": " + e, e);
+            throw new HostException("the kernel iSCSI server failed to create " + folder + ": " + e, e);
         }
     }
 
@@ -340,7 +340,7 @@ final class LioTargets {
         try {
             Files.createSymbolicLink(in.resolve("it"), to);
         } catch (IOException e) {
-            throw new HostException("the kernel's iSCSI server refuses " + to + " in " + in + ": " + e, e);
+            throw new HostException("the kernel iSCSI server failed to link " + to + " into " + in + ": " + e, e);
         }
     }
 
@@ -348,7 +348,7 @@ final class LioTargets {
         try {
             Files.deleteIfExists(path);
         } catch (IOException e) {
-            throw new HostException("the kernel's iSCSI server keeps " + path + ": " + e, e);
+            throw new HostException("the kernel iSCSI server failed to remove " + path + ": " + e, e);
         }
     }
 }

@@ -93,16 +93,16 @@ record ServedTarget(
         try {
             return Json.MAPPER.readValue(text, new TypeReference<List<ServedTarget>>() {});
         } catch (IOException e) {
-            throw new HostException("a checkpoint of iSCSI targets can't be read: " + e.getMessage(), e);
+            throw new HostException("cannot read the checkpoint of the iSCSI targets: " + e.getMessage(), e);
         }
     }
 
     static Path file(IscsiTarget target, Lun lun, Map<String, String> mounts) throws HostException {
         String mount = mounts.get(lun.volume());
         if (mount == null) {
-            throw new HostException("LUN " + lun.number() + " of target " + target.name() + " lies on volume "
-                    + lun.volume() + ", which is not mounted by this plan (mounted are " + mounts.keySet()
-                    + "); type: sfo target list");
+            throw new HostException("LUN " + lun.number() + " of target " + target.name() + " is on volume "
+                    + lun.volume() + ", which is not mounted by this plan (mounted volumes: " + mounts.keySet()
+                    + "); run: sfo target list");
         }
         return Path.of(mount, lun.path());
     }

@@ -176,17 +176,17 @@ final class TgtControl {
             int error = head.getInt();
             int length = head.getInt();
             if (error != 0) {
-                throw new HostException("the iSCSI server refuses " + what + ": error " + error + " (" + socket + ")");
+                throw new HostException("the iSCSI server rejected the request \"" + what.strip() + "\": error " + error + " (" + socket + ")");
             }
             if (length < REPLY_HEADER || length > MAX_REPLY) {
-                throw new HostException("the iSCSI server's answer to " + what + " has " + length + " bytes");
+                throw new HostException("the iSCSI server's reply to \"" + what.strip() + "\" has an invalid length of " + length + " bytes");
             }
             return StandardCharsets.UTF_8
                     .decode(read(channel, key, length - REPLY_HEADER, what, call))
                     .toString()
                     .replace("\0", "");
         } catch (IOException e) {
-            throw new HostException("the iSCSI server does not answer " + what + " at " + socket + ": " + e, e);
+            throw new HostException("the iSCSI server is not responding to \"" + what.strip() + "\" at " + socket + ": " + e, e);
         }
     }
 
@@ -210,7 +210,7 @@ final class TgtControl {
         while (buffer.hasRemaining()) {
             await(key, SelectionKey.OP_READ, what, call);
             if (channel.read(buffer) < 0) {
-                throw new EOFException("it ended the connection");
+                throw new EOFException("the server closed the connection");
             }
         }
         return buffer.flip();
@@ -219,9 +219,9 @@ final class TgtControl {
     private static void await(SelectionKey key, int operation, String what, Call call)
             throws IOException, HostException {
         key.interestOps(operation);
-        call.check("the iSCSI server did " + what);
+        call.check("waiting for the iSCSI server to " + what);
         key.selector().select(call.left().toMillis() + 1);
         key.selector().selectedKeys().clear();
-        call.check("the iSCSI server did " + what);
+        call.check("waiting for the iSCSI server to " + what);
     }
 }

@@ -123,7 +123,7 @@ final class OfflineResources {
         if (!faults.keySet().containsAll(withheld)) {
             repaired.accept(group.name());
         }
-        withheld.forEach(name -> faults.putIfAbsent(name, "it has been repaired and is about to be served"));
+        withheld.forEach(name -> faults.putIfAbsent(name, "the fault is repaired and service is about to resume"));
         return faults.entrySet().stream()
                 .map(
                         fault -> new Reason(

@@ -143,7 +143,7 @@ final class Announcer implements AutoCloseable {
                     socket.send(segment, c.client());
                 } catch (HostException e) {
                     // one client that no route leads to any more must not keep the others from being told
-                    LOG.info("the connection {} is not reset: {}", c, e.getMessage());
+                    LOG.info("failed to reset connection {}: {}", c, e.getMessage());
                 }
             });
         }
@@ -175,7 +175,7 @@ final class Announcer implements AutoCloseable {
         try {
             packet.send();
         } catch (HostException e) {
-            LOG.warn("{} of {} in {} ends early: {}", key.what(), key.device(), key.where(), e.getMessage());
+            LOG.warn("stopped sending {} packets on {} in network namespace {} early: {}", key.what(), key.device(), key.where(), e.getMessage());
             stop(key, one);
         }
     }

@@ -50,8 +50,7 @@ final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
     static Nic nic(FailoverInterface definition, String appliance) throws HostException {
         Nic nic = definition.nics().get(appliance);
         if (nic == null) {
-            throw new HostException("the group does not say on which NIC of " + appliance + " " + definition.slot()
-                    + " goes: make the group with one for it: sfo group destroy, sfo group create");
+            throw new HostException("the group defines no NIC on appliance " + appliance + " for " + definition.slot() + "; recreate the group with a NIC for this appliance: sfo group destroy, sfo group create");
         }
         return nic;
     }

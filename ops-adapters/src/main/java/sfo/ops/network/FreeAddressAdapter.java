@@ -110,8 +110,8 @@ final class FreeAddressAdapter implements Adapter<FreeAddress> {
                         .append(found);
             }
         });
-        throw new HostException(text + ". Take the address away there; a group gets another one by sfo group destroy "
-                + resource.group() + " and sfo group create");
+        throw new HostException(text + ". Remove the address from the host that uses it, or recreate the group with another address: sfo group destroy "
+                + resource.group() + ", sfo group create");
     }
 
     @Override
@@ -171,8 +171,8 @@ final class FreeAddressAdapter implements Adapter<FreeAddress> {
         }
         if (!nic.carrier()) {
             throw new HostException(
-                    "whether " + Addresses.text(definition.addresses()) + " is free can't be known: NIC " + nic.name()
-                            + (nic.up() ? " has no carrier" : " is down") + ". Look at: ip link show " + nic.name());
+                    "cannot check whether " + Addresses.text(definition.addresses()) + " is in use: NIC " + nic.name()
+                            + (nic.up() ? " has no carrier" : " is down") + "; run: ip link show " + nic.name());
         }
         try (Inquiry inquiry = new Inquiry()) {
             inquiry.neighbours(where, nic, senders, call);
@@ -181,8 +181,8 @@ final class FreeAddressAdapter implements Adapter<FreeAddress> {
             for (InetAddress address : senders.keySet()) {
                 Optional<String> failure = inquiry.failure(address);
                 if (answers.isEmpty() && failure.isPresent()) {
-                    throw new HostException("whether " + address.getHostAddress() + " is free can't be known: "
-                            + failure.get() + ". Look at: ip link show " + nic.name());
+                    throw new HostException("cannot check whether " + address.getHostAddress() + " is in use: "
+                            + failure.get() + "; run: ip link show " + nic.name());
                 }
             }
             answers.forEach((address, who) -> found.put(

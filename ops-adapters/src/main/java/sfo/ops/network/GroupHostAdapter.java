@@ -95,12 +95,12 @@ final class GroupHostAdapter implements Adapter<GroupHost> {
             process.onExit().get(call.left().toMillis() + 1, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new HostException("interrupted while ending process " + process.pid() + " in " + host, e);
+            throw new HostException("interrupted while stopping process " + process.pid() + " in " + host, e);
         } catch (ExecutionException | TimeoutException e) {
             String command = process.info().command().orElse("?");
             throw new HostException(
-                    "process " + process.pid() + " (" + command + ") in the group host " + host
-                            + " does not end, though it was killed: look what it waits for with: cat /proc/"
+                    "process " + process.pid() + " (" + command + ") in network namespace " + host
+                            + " did not exit after SIGKILL; to see where it is blocked, run: cat /proc/"
                             + process.pid() + "/stack",
                     e);
         }

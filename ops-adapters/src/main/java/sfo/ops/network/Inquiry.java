@@ -108,7 +108,7 @@ final class Inquiry implements AutoCloseable {
     /** Why an address was not asked at all (its silence proves nothing); empty if it was. */
     Optional<String> failure(InetAddress address) {
         boolean asked = sent.stream().anyMatch(q -> q.address().equals(address) && !broken.containsKey(q.by()));
-        return asked ? Optional.empty() : Optional.of(failures.getOrDefault(address, "it was not asked"));
+        return asked ? Optional.empty() : Optional.of(failures.getOrDefault(address, "no probe was sent"));
     }
 
     /**

@@ -85,7 +85,7 @@ final class Ip {
     List<JsonNode> ask(Namespace where, List<String> questions, Call call) throws HostException {
         List<JsonNode> answers = parse(exec.need(call, argv(where, "-j", "-d", "-batch", "-"), lines(questions)));
         if (answers.size() != questions.size()) {
-            throw new HostException("ip answered " + answers.size() + " of " + questions.size() + " questions ("
+            throw new HostException("ip answered " + answers.size() + " of " + questions.size() + " queries ("
                     + String.join("; ", questions) + "): iproute2 5.0 or newer is needed");
         }
         return answers;
@@ -122,7 +122,7 @@ final class Ip {
         Exec.Output output = exec.run(call, argv, lines(lines));
         // one that carries them out has nothing to say
         if (!output.ok() || !output.out().isEmpty()) {
-            throw new HostException("ip (in the network namespace " + where + ") could not carry out \""
+            throw new HostException("ip failed in network namespace " + where + " while running \""
                     + String.join("; ", lines) + "\": " + (output.err() + output.out()).strip());
         }
     }
@@ -147,7 +147,7 @@ final class Ip {
             }
             return answers;
         } catch (IOException e) {
-            throw new HostException("ip did not answer in JSON: " + e.getMessage(), e);
+            throw new HostException("ip did not return valid JSON: " + e.getMessage(), e);
         }
     }
 

@@ -82,14 +82,13 @@ final class LeaseAdapter implements Adapter<IsolationLease> {
                 """.replace("SLOT", slot) + added(slot, until.getOrDefault(resource.group(), System.nanoTime()));
         Exec.Output made = nft(host, script, call);
         if (!made.ok()) {
-            throw new HostException("no isolation lease on " + slot + " in " + host + ": "
+            throw new HostException("cannot create the isolation lease on " + slot + " in " + host + ": "
                     + made.err().strip()
-                    + ": it takes a kernel of 5.16 or newer with CONFIG_NETFILTER_EGRESS (see: uname -r); or make the"
-                    + " group without --lease");
+                    + "; use Linux 5.16 or newer with CONFIG_NETFILTER_EGRESS (see: uname -r), or create the group without --lease");
         }
         // all else works as well without it, until the day on which it is needed
         if (!holds(resource, inspect(resource, call))) {
-            throw new HostException("nft ended well, and made no isolation lease on " + slot + " in " + host
+            throw new HostException("nft reported success, but there is no isolation lease on " + slot + " in " + host
                     + "; see: ip netns exec " + host + " nft list ruleset");
         }
     }
@@ -105,7 +104,7 @@ final class LeaseAdapter implements Adapter<IsolationLease> {
         Exec.Output gone = nft(host, "delete table " + table(resource.slot()), call);
         // one that takes it away has nothing to say
         if (!gone.out().isEmpty() || (!gone.ok() && !isMissing(gone))) {
-            throw new HostException("the isolation lease on " + resource.slot() + " in " + host + " stays; nft says: "
+            throw new HostException("failed to remove the isolation lease on " + resource.slot() + " in " + host + ": nft: "
                     + (gone.err() + gone.out()).strip());
         }
     }
@@ -133,7 +132,7 @@ final class LeaseAdapter implements Adapter<IsolationLease> {
         } else {
             written.remove(group.name());
             if (!isMissing(renewed)) {
-                throw new HostException("nft in " + host + ": " + renewed.err().strip());
+                throw new HostException("nft failed to renew the isolation lease in " + host + ": " + renewed.err().strip());
             }
         }
     }

@@ -74,8 +74,8 @@ public record Namespace(Optional<String> name) {
         if (isSound()) {
             return this;
         }
-        throw new HostException("the group host " + this + (isThere() ? " is broken" : " is not here")
-                + ": its own step (group-host) makes it, and comes first");
+        throw new HostException("the group's network namespace " + this + (isThere() ? " is broken" : " does not exist")
+                + "; the group-host step must create it first");
     }
 
     Path path() {
@@ -126,7 +126,7 @@ public record Namespace(Optional<String> name) {
             Thread.currentThread().interrupt();
             throw new HostException("interrupted in network namespace " + this, e);
         } catch (TimeoutException e) {
-            throw new HostException("time ran out in network namespace " + this, e);
+            throw new HostException("timed out in network namespace " + this, e);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof HostException known) {
                 throw known;

@@ -47,7 +47,7 @@ final class Needs {
         } catch (LinkageError e) {
             lacks.add(new Lack(
                     "JNA's native library (" + e.getMessage() + ")",
-                    "start the agent with -Djna.tmpdir=FOLDER, a folder that is not mounted noexec"));
+                    "start the agent with -Djna.tmpdir=DIR, a directory that is not mounted noexec"));
         }
         if (ip && have.testBit(12) && !macvlan) {
             macvlan(lacks);
@@ -74,7 +74,7 @@ final class Needs {
                 macvlan = output.err().contains("Invalid argument");
             }
         } catch (HostException e) {
-            lacks.add(new Lack("an answer whether the kernel has macvlan devices (" + e.getMessage() + ")", "ip -V"));
+            lacks.add(new Lack("a working check for macvlan support in the kernel (" + e.getMessage() + ")", "ip -V"));
         }
     }
 

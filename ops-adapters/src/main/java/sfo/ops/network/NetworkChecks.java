@@ -88,7 +88,7 @@ public final class NetworkChecks {
                 found.add(new Reason(
                         "GATEWAY-SILENT",
                         conclusive ? Weight.BLOCKS : Weight.WARNS,
-                        "gateway " + gateway.address().getHostAddress() + " does not answer on NIC " + nic.device()
+                        "gateway " + gateway.address().getHostAddress() + " is not responding on NIC " + nic.device()
                                 + " of " + settings.appliance(),
                         "check the gateway, and the NIC's switch port and VLAN"));
             }

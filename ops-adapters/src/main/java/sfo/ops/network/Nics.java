@@ -52,9 +52,9 @@ final class Nics {
         }
         List<String> there =
                 links.stream().filter(Ip.Link::ethernet).map(Ip.Link::name).toList();
-        throw new HostException("NIC " + device + " for " + slot + " is not on this appliance, which has "
+        throw new HostException("NIC " + device + " for " + slot + " does not exist on this appliance (available NICs: "
                 + (there.isEmpty() ? "none" : String.join(", ", there))
-                + ": plug it in, or make the group on another one: sfo group destroy, sfo group create");
+                + "); install the NIC, or recreate the group on another NIC: sfo group destroy, sfo group create");
     }
 
     private Survey look(Call call) throws HostException {
@@ -79,7 +79,7 @@ final class Nics {
     private record Survey(List<Ip.Link> links, JsonNode routes, List<Ip.Link> groups) {
         Optional<String> use(Ip.Link link) {
             if (!link.ethernet()) {
-                return Optional.of("no Ethernet device");
+                return Optional.of("not an Ethernet device");
             }
             if (!link.master().isEmpty()) {
                 return Optional.of("a port of " + link.master());
@@ -111,8 +111,8 @@ final class Nics {
                 if (route.path("dev").asText().equals(device) && unicast && !byItself) {
                     return Optional.of(
                             to.equals("default")
-                                    ? "the default route goes over it"
-                                    : "a route to " + to + " goes over it");
+                                    ? "used by the default route"
+                                    : "used by a route to " + to);
                 }
             }
             return Optional.empty();

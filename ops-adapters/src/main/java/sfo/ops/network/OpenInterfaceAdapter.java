@@ -97,7 +97,7 @@ final class OpenInterfaceAdapter implements Adapter<OpenInterface> {
         try {
             announcer.reset(group, slot, ours(resource, addresses, call), call);
         } catch (HostException e) {
-            call.progress().accept("clients' old connections are not reset: " + e.getMessage());
+            call.progress().accept("failed to reset old client connections: " + e.getMessage());
         }
     }
 
@@ -136,7 +136,7 @@ final class OpenInterfaceAdapter implements Adapter<OpenInterface> {
                     ours.add(connection);
                 }
             } catch (Invalid e) {
-                call.progress().accept("not reset: " + e.getMessage());
+                call.progress().accept("cannot reset a connection: " + e.getMessage());
             }
         }
         return ours;

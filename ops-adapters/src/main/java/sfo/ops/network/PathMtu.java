@@ -30,7 +30,7 @@ public final class PathMtu {
                     && answers(host, peer, 0, call)
                     && !answers(host, peer, mtu, call)) {
                 return Optional.of("small packets reach " + peer.getHostAddress() + " through " + device
-                        + ", but packets of its MTU, " + mtu + " bytes, do not");
+                        + ", but full-size packets (MTU " + mtu + ") do not");
             }
         }
         return Optional.empty();

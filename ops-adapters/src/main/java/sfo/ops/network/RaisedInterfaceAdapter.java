@@ -97,8 +97,8 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
     /** The interface that its own step made. */
     static Ip.Link closed(Ip ip, Namespace group, String slot, Call call) throws HostException {
         return ip.link(group, slot, call)
-                .orElseThrow(() -> new HostException("the interface " + slot + " is not in " + group
-                        + ": its own step (closed-interface) makes it, and comes first"));
+                .orElseThrow(() -> new HostException("interface " + slot + " does not exist in network namespace " + group
+                        + "; the closed-interface step must create it first"));
     }
 
     /** Link up. Its addresses bring no route with them. */
@@ -163,9 +163,9 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
                 if (!answered.contains(asked.getKey())) {
                     String nic = ClosedInterfaceAdapter.nic(definition, resource.appliance())
                             .device();
-                    throw new HostException("gateway " + asked.getKey().getHostAddress() + " does not answer "
+                    throw new HostException("gateway " + asked.getKey().getHostAddress() + " is not responding to "
                             + asked.getValue().getHostAddress() + " on NIC " + nic
-                            + " of this appliance: look at its cable, its switch port, its VLAN and whether the switch accepts a second MAC address, or make the group with another gateway: sfo group destroy "
+                            + " of this appliance; check the cable, the switch port, the VLAN and whether the switch accepts a second MAC address, or recreate the group with another gateway: sfo group destroy "
                             + resource.group());
                 }
             }
@@ -188,8 +188,7 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
         }
         if (known.isEmpty()) {
             call.progress()
-                    .accept("no gateway and no known neighbour of " + definition.slot()
-                            + ": only carrier proves its wire");
+                    .accept(definition.slot() + " has no gateway or known neighbour to probe; checking only the carrier");
         } else {
             try (Inquiry inquiry = new Inquiry()) {
                 inquiry.neighbours(group, link, known, call);
@@ -199,11 +198,11 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
             }
             refuseFilteredMac(nic, group, link, known, call);
             call.progress()
-                    .accept("none of " + known.size() + " known neighbours answers " + definition.slot()
+                    .accept("none of " + known.size() + " known neighbours responded on " + definition.slot()
                             + " (no gateway is set)");
         }
         if (!awaitCarrier(ip, group, definition.slot(), call).carrier()) {
-            throw new HostException("NIC " + nic + " has no carrier: look at its cable and its switch port");
+            throw new HostException("NIC " + nic + " has no carrier; check its cable and switch port");
         }
     }
 
@@ -221,7 +220,7 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
                     && retry.run(Inquiry.Rhythm.PATIENT, a -> !a.isEmpty(), call)
                             .isEmpty()) {
                 throw new HostException(
-                        "neighbours answer NIC " + device + " but not the failover MAC " + link.mac()
+                        "neighbours respond to NIC " + device + " but not to the failover MAC " + link.mac()
                                 + ": allow a second MAC address on its switch port (VMware: forged transmits and MAC learning)");
             }
         }

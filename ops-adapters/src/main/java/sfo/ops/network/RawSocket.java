@@ -169,7 +169,7 @@ final class RawSocket implements AutoCloseable {
 
     private void send(byte[] data, byte[] to) throws HostException {
         if (!passes(data, to)) {
-            throw new HostException("cannot send " + what + ": this host itself lets nothing pass now");
+            throw new HostException("cannot send " + what + ": this host is dropping outgoing packets");
         }
     }
 

@@ -57,8 +57,8 @@ final class SpareNic {
             Ip.Link nic = Nics.named(device, ip.links(host, call), slot);
             Optional<String> use = nics.whyNotSpare(nic, call);
             if (use.isPresent()) {
-                throw new HostException("NIC " + device + " can't be moved into " + group + ": " + use.get()
-                        + ". Free it, or make the group with it shared, or on another one: sfo group destroy "
+                throw new HostException("cannot move NIC " + device + " into network namespace " + group + ": " + use.get()
+                        + ". Free the NIC, or recreate the group with this NIC shared or with another NIC: sfo group destroy "
                         + resource.group() + ", sfo group create");
             }
             free.apply(new FreeAddress(resource.group(), resource.definition(), resource.appliance()), call);

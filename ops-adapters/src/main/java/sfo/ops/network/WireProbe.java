@@ -86,7 +86,7 @@ final class WireProbe implements LifeProbe {
         List<Ip.Link> links = answers.isEmpty() ? List.of() : Ip.links(answers.get(0));
         if (links.isEmpty()) {
             throw new HostException(
-                    "ip does not show the NICs of this host: expected at least lo; try: ip -j addr show");
+                    "ip listed no network interfaces, not even lo; run: ip -j addr show");
         }
         Map<InetAddress, JsonNode> routes = new HashMap<>();
         for (JsonNode answer : answers) {
@@ -117,17 +117,17 @@ final class WireProbe implements LifeProbe {
             return unasked(
                     address,
                     Optional.empty(),
-                    "is an address of this appliance itself: that it answers proves nothing");
+                    "is a local address of this appliance, so a response proves nothing");
         }
         if (way.device().isEmpty()) {
-            return unasked(address, Optional.empty(), "no NIC leads to it");
+            return unasked(address, Optional.empty(), "no route to this address");
         }
         Ip.Link nic = way.device().get();
         Optional<String> name = Optional.of(nic.name());
         if (!nic.carrier()) {
             return unasked(address, name, nic.name() + (nic.up() ? " has no carrier" : " is down"));
         }
-        String asked = way.near() ? "ARP or neighbour discovery, and ICMP echo, on " : "ICMP echo by way of ";
+        String asked = way.near() ? "ARP or neighbour discovery, and ICMP echo, on " : "ICMP echo routed through ";
         Set<String> heard = answers.getOrDefault(address, Set.of());
         if (!heard.isEmpty()) {
             return new Finding(
@@ -140,7 +140,7 @@ final class WireProbe implements LifeProbe {
                 failure.isEmpty(),
                 false,
                 overheard.since(address),
-                asked + nic.name() + ": " + failure.orElse("silence on 3 tries over 300 ms"));
+                asked + nic.name() + ": " + failure.orElse("no response to 3 probes in 300 ms"));
     }
 
     private static Finding unasked(InetAddress address, Optional<String> device, String why) {

@@ -9,7 +9,9 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 
-/** Unix users and groups, by whatever the host knows them from (files, a directory service): as its servers find them. */
+/**
+ * Looks up Unix users and groups in the host's name services (files or a directory service), as the file servers do.
+ */
 public final class Accounts {
     private static final Map<String, String> DATABASES = Map.of("user", "passwd", "group", "group");
 

@@ -17,8 +17,10 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.AnsweringShares;
 
 /**
- * Asks every share as a client inside the group host, by the failover address, while its interface may still be down.
- * Facts: {@code silent}, the shares that did not answer with what was said instead.
+ * Probes every share as a client inside the group's network namespace. It connects to the failover address, whose
+ * interface may still be down.
+ *
+ * <p>Facts: {@code silent} lists the shares that did not respond, each with its error.
  */
 public final class AnsweringSharesAdapter implements Adapter<AnsweringShares> {
     /** A server that was just started or changed may need a moment; one that does not serve a share never will. */
@@ -65,8 +67,8 @@ public final class AnsweringSharesAdapter implements Adapter<AnsweringShares> {
         Map<String, String> silent = silent(resource, resource.shares(), call);
         while (!silent.isEmpty()) {
             if (System.nanoTime() > giveUpAt) {
-                throw new HostException("shares of " + resource.group() + " do not answer inside the group host at "
-                        + resource.address() + ": " + words(silent) + "; see their servers' logs");
+                throw new HostException("shares of " + resource.group() + " are not responding in the group's network namespace at "
+                        + resource.address() + ": " + words(silent) + "; check the SMB and NFS server logs");
             }
             RunFiles.pause(RETRY);
             silent = silent(resource, still(resource.shares(), silent), call);

@@ -8,7 +8,7 @@ import java.util.Set;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Invalid;
 
-/** Who may come, from the words of other servers' settings to those of a share. */
+/** Converts the client lists in another server's configuration to the client list of a share. */
 final class Clients {
     private static final Set<String> EVERYONE = Set.of("*", "0.0.0.0/0");
 
@@ -36,7 +36,7 @@ final class Clients {
             throw new Invalid(
                     "clients",
                     String.join(" ", words),
-                    "an address or network among them, such as 10.0.0.0/24; names are not looked up");
+                    "at least one address or network, such as 10.0.0.0/24; host names are not resolved");
         }
         lost.addAll(others);
         return addresses.stream().distinct().toList();

@@ -20,8 +20,8 @@ import sfo.protocol.model.Domain;
 import sfo.protocol.plan.Resource.SmbServer;
 
 /**
- * A group's Samba in an Active Directory. It has a winbindd and name servers of its own: the appliance need not be a member, and
- * may be one of another domain.
+ * Makes a group's Samba server a member of an Active Directory domain. The server has its own winbindd and name
+ * servers, so the appliance need not be a domain member and may belong to another domain.
  */
 public final class DomainMember {
     /** Begins the line of an smb.conf that names them, for domain-member.sh. */
@@ -82,7 +82,7 @@ public final class DomainMember {
     public synchronized String join(Requests.Join join, Path state, Call call) throws HostException {
         List<String> password = SecretFile.lines(Path.of(join.password()));
         if (password.size() != 1 || password.get(0).isEmpty()) {
-            throw new HostException(join.password() + ": expected one line, with the password of " + join.user());
+            throw new HostException(join.password() + ": expected one line containing the password of " + join.user());
         }
         Server server = servers.server(join.group(), "join");
         SmbServer member =
@@ -95,14 +95,14 @@ public final class DomainMember {
             Exec.Output output = exec.run(call, servers.inView(server, argv, List.of(state)), password.get(0) + "\n");
             String said = (output.out() + output.err()).strip().replaceAll("\\s+", " ");
             if (!output.ok() || !said.contains("Joined '")) {
-                throw new HostException("net ads join, as " + join.user() + " and by the name servers "
+                throw new HostException("net ads join failed as user " + join.user() + " with name servers "
                         + String.join(", ", join.domain().nameServers()) + ": " + said);
             }
             exec.need(call, "sync", "--file-system", state.toString());
-            return "group " + join.group() + " is a member of " + join.domain().realm() + ", as "
+            return "group " + join.group() + " joined domain " + join.domain().realm() + " as "
                     + SmbConf.netbiosName(join.group())
                     + (said.contains("DNS update failed")
-                            ? "; its name servers did not take that name: enter it there"
+                            ? "; the DNS update failed, so add this name to DNS manually"
                             : "");
         } finally {
             RunFiles.delete(server.folder());

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import sfo.protocol.control.Import;
 import sfo.protocol.model.Invalid;
 
-/** Settings of the kernel's NFS server. Source: exports(5). */
+/** Imports the configuration of the kernel NFS server. Source: exports(5). */
 final class ExportsReader {
     private static final Pattern CLIENT = Pattern.compile("([^()]*)(?:\\(([^()]*)\\))?");
 
@@ -191,7 +191,7 @@ final class ExportsReader {
     /** Without it, clients would have to prove less than before. */
     private static void need(String option, String value, String offered) {
         if (!List.of(value.split(":")).contains(offered)) {
-            throw new Invalid("option", option, offered + " among them: a group's server has no Kerberos and no TLS");
+            throw new Invalid("option", option, offered + " in the list: a group's NFS server does not support Kerberos or TLS");
         }
     }
 }

@@ -12,7 +12,7 @@ import sfo.ops.share.GaneshaSource.Block;
 import sfo.protocol.control.Import;
 import sfo.protocol.model.Invalid;
 
-/** Settings of NFS-Ganesha. Source: ganesha-config(8), ganesha-export-config(8). */
+/** Imports the configuration of NFS-Ganesha. Source: ganesha-config(8), ganesha-export-config(8). */
 final class GaneshaReader {
     private static final Map<String, String> OPTIONS =
             NfsConf.OPTIONS.stream().collect(Collectors.toMap(GaneshaReader::lower, option -> option));
@@ -99,7 +99,7 @@ final class GaneshaReader {
                     .distinct()
                     .collect(Collectors.joining(", "));
             if (!others.isEmpty()) {
-                items.add(new Import.Skipped(file, others, "the group's server has settings of its own"));
+                items.add(new Import.Skipped(file, others, "the group's NFS server uses its own global settings"));
             }
         }
         return items;
@@ -178,7 +178,7 @@ final class GaneshaReader {
             if (block.name().equals("fsal")) {
                 String kind = String.join(", ", block.values().getOrDefault("name", List.of("VFS")));
                 if (!kind.equalsIgnoreCase("vfs")) {
-                    throw new Invalid("FSAL", kind, "VFS: a share is a folder of a volume");
+                    throw new Invalid("FSAL", kind, "VFS: a share must be a directory on a volume");
                 }
             } else if (!block.name().equals("client") || !block.values().containsKey("clients")) {
                 throw new Invalid("block", block.name(), "FSAL, or CLIENT with a Clients list");
@@ -198,7 +198,7 @@ final class GaneshaReader {
         String access = settings.getOrDefault("access_type", "None");
         if (!access.equalsIgnoreCase("rw") && !access.equalsIgnoreCase("ro")) {
             throw new Invalid(
-                    "Access_Type", access, "RO or RW for each client: a share can't keep out one of a network");
+                    "Access_Type", access, "RO or RW for each client: a share cannot exclude individual clients of an allowed network");
         }
         Map<String, String> options = new TreeMap<>();
         List<String> lost = new ArrayList<>();
@@ -208,7 +208,7 @@ final class GaneshaReader {
                 case "protocols" -> protocols(value, options);
                 case "sectype" -> {
                     if (!List.of(lower(value).split(", ")).contains("sys")) {
-                        throw new Invalid("SecType", value, "sys among them: a group's server has no Kerberos");
+                        throw new Invalid("SecType", value, "sys in the list: a group's NFS server does not support Kerberos");
                     }
                 }
                 default -> {
@@ -246,7 +246,7 @@ final class GaneshaReader {
         boolean four = value.contains("4") && served.contains("4");
         if (!three && !four) {
             throw new Invalid(
-                    "Protocols", value, "3, 4 or both, of those that NFS_CORE_PARAM enables (" + served + ")");
+                    "Protocols", value, "3, 4 or both, limited to the versions that NFS_CORE_PARAM enables (" + served + ")");
         }
         if (three != four) {
             options.put("Protocols", three ? "3" : "4");

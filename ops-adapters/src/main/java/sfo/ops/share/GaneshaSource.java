@@ -48,7 +48,7 @@ final class GaneshaSource {
         parse(file, text);
         if (open.size() > 1) {
             throw new Invalid(
-                    "file", file, "a } for each {; that of " + open.element().name() + " is missing");
+                    "file", file, "a } for each {; block " + open.element().name() + " is not closed");
         }
     }
 
@@ -149,7 +149,7 @@ final class GaneshaSource {
 
     private static String unquoted(Path file, String token) {
         if (token.length() < 2) {
-            throw new Invalid("file", file, "an end of each quoted text");
+            throw new Invalid("file", file, "a closing quote for each quoted string");
         }
         return token.substring(1, token.length() - 1);
     }

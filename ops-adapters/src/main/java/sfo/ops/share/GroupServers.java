@@ -27,9 +27,11 @@ import sfo.ops.network.Namespace;
 import sfo.protocol.model.Names;
 
 /**
- * Runs servers as a group's own: in its network namespace, with a mount view of their own whose {@code /run} is private,
- * never as the agent's children. Nothing is remembered: a server's processes are those whose mount view carries its mark,
- * so a restarted agent finds them as they are, and no stale or reused process id can mislead it.
+ * Runs a group's servers in the group's network namespace. Each server has its own mount namespace with a private
+ * {@code /run}, and is never a child of the agent.
+ *
+ * <p>This class keeps no state. It identifies a server's processes by a marker in their mount namespace, so a
+ * restarted agent finds them again and is not misled by a stale or reused process id.
  */
 public final class GroupServers {
     private static final Path RUN = Path.of("/run");
@@ -107,14 +109,14 @@ public final class GroupServers {
     /** {@code command} as it runs in the group host and in a view of its own; see {@link #start}. */
     List<String> inView(Server server, List<String> command, List<Path> keep) throws HostException {
         if (!Files.exists(namespace(server.group()))) {
-            throw new HostException("the group host of " + server.group() + " is missing: expected "
-                    + namespace(server.group()) + "; type: sfo resume " + server.group());
+            throw new HostException("the network namespace of group " + server.group() + " does not exist at "
+                    + namespace(server.group()) + "; run: sfo resume " + server.group());
         }
         try {
             Files.createDirectories(server.file("run"));
             Files.deleteIfExists(server.file("begun"));
         } catch (IOException e) {
-            throw new HostException("cannot make " + server.file("run") + ": " + e.getMessage(), e);
+            throw new HostException("cannot create " + server.file("run") + ": " + e.getMessage(), e);
         }
         List<String> argv = new ArrayList<>(inside(server.group(), List.of()));
         argv.addAll(List.of("unshare", "--mount", "--propagation", "slave", "/bin/sh"));
@@ -163,7 +165,7 @@ public final class GroupServers {
         Path file = server.file(name);
         try (InputStream in = GroupServers.class.getResourceAsStream(name)) {
             if (in == null) {
-                throw new HostException("the agent's own " + name + " is missing: install the package again");
+                throw new HostException("the bundled script " + name + " is missing; reinstall the agent package");
             }
             RunFiles.write(file, new String(in.readAllBytes(), StandardCharsets.UTF_8));
         } catch (IOException e) {
@@ -351,7 +353,7 @@ public final class GroupServers {
                     known = found(server);
                 }
                 if (known.isEmpty() && begun) {
-                    throw new HostException(server.unit() + " ended before it listened on port " + port + ": "
+                    throw new HostException(server.unit() + " exited before listening on port " + port + ": "
                             + RunFiles.tail(log) + " (see " + log + ")");
                 }
                 call.check("waiting for " + server.unit() + " to listen on port " + port + ": " + RunFiles.tail(log));
@@ -400,8 +402,7 @@ public final class GroupServers {
         left.forEach(ProcessHandle::destroy);
         long killAt = System.nanoTime() + grace.toNanos();
         while (!left.isEmpty()) {
-            call.check("stopping " + server.unit() + ", of which process "
-                    + left.get(0).pid() + " is left");
+            call.check("stopping " + server.unit() + " (process " + left.get(0).pid() + " is still running)");
             if (System.nanoTime() > killAt) {
                 left.forEach(ProcessHandle::destroyForcibly);
             }

@@ -13,8 +13,8 @@ import sfo.protocol.model.Share;
 import sfo.protocol.plan.Resource.NfsServer;
 
 /**
- * What the kernel's NFS server exports, as text that is the same on every host but for where volumes are mounted: a line for
- * each share with its name, its folder, and who may do what in the words of exports(5).
+ * The exports of the kernel NFS server as text. Each line holds a share's name, its directory and its access rules in
+ * exports(5) syntax. The text is the same on every host, except for the mount points of the volumes.
  */
 record KernelExports(List<Export> all) {
     record Export(String name, String folder, String grants) {
@@ -127,7 +127,7 @@ record KernelExports(List<Export> all) {
             }
             default ->
                 throw new HostException("share " + share.name() + ", " + key + " = '" + value
-                        + "': the kernel's server has no such option for one share; it has Squash, Anonymous_Uid,"
+                        + "': the kernel NFS server does not support this option per share; supported options are Squash, Anonymous_Uid,"
                         + " Anonymous_Gid, PrivilegedPort and Disable_ACL");
         }
     }

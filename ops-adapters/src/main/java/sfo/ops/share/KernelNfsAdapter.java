@@ -19,10 +19,13 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.NfsServer;
 
 /**
- * The kernel's own NFS server (NFSv3, 4.1, 4.2) for a group: in its network namespace it has exports, recovery records, a name and
- * threads of its own, and the host's server, if it has one, notices nothing. Which clients may reclaim is kept by nfsdcld in
- * the resource's state folder. Options of a share are those that Ganesha has, as far as exports(5) knows them.
- * Facts: {@code running} (yes or broken), {@code shares} as {@link KernelExports#text} has them, {@code exports} as it says itself.
+ * Runs the kernel NFS server (NFSv3, 4.1, 4.2) for a group. In the group's network namespace the server has its own
+ * exports, recovery records, host name and threads, so an NFS server of the host is not affected. nfsdcld records
+ * which clients may reclaim state, in the resource's state directory. Share options use Ganesha's names, limited to
+ * those with an equivalent in exports(5).
+ *
+ * <p>Facts: {@code running} (yes or broken), {@code shares} in the format of {@link KernelExports#text}, and {@code
+ * exports} as the server reports them.
  */
 public final class KernelNfsAdapter implements Adapter<NfsServer> {
     private static final int PORT = 2049;
@@ -168,7 +171,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
                 || !now.get("exports").equals(wanted.names())) {
             RunFiles.delete(server.file(READY));
             tables(server, KernelExports.parse(now.get("shares")), wanted);
-            call.progress().accept("NFS exports of " + server.group() + " change in place");
+            call.progress().accept("updating the NFS exports of " + server.group() + " without a restart");
             String pid = "/proc/" + servers.programs(server).get(MOUNTD) + "/ns/";
             exec.need(
                     call,
@@ -207,7 +210,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         servers.start(server, argv, seen, call);
         servers.awaitListening(server, PORT, call);
         while (!Files.exists(server.file(READY))) {
-            call.check("waiting for the kernel's NFS server of " + server.group() + ": "
+            call.check("waiting for the kernel NFS server of " + server.group() + ": "
                     + RunFiles.tail(server.file("output.log")));
             RunFiles.pause();
         }
@@ -223,7 +226,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
             exec.need(call, GroupServers.inside(resource.group(), argv), "");
             if (serves(resource, call)) {
                 throw new HostException(
-                        "nsenter ended well, and the kernel's NFS server of " + resource.group() + " has not ended");
+                        "nsenter reported success, but the kernel NFS server of " + resource.group() + " is still running");
             }
             RunFiles.delete(server.folder());
         }

@@ -2,7 +2,7 @@ package sfo.ops.share;
 
 import java.nio.file.Path;
 
-/** Reads the text of {@code /proc/PID/mountinfo}, and writes names as tables of mounts have them. */
+/** Parses {@code /proc/PID/mountinfo} and escapes paths for use in mount tables. */
 final class MountTable {
     private MountTable() {}
 

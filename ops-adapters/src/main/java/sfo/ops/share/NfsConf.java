@@ -12,7 +12,7 @@ import sfo.ops.api.HostException;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Resource.NfsServer;
 
-/** Renders a group's ganesha.conf: the same text from the same server on every host. */
+/** Renders a group's ganesha.conf. The same server definition produces the same text on every host. */
 final class NfsConf {
     /**
      * How long a client may be silent before its NFSv4 state can be given to others, in seconds. Clients renew after two

@@ -10,11 +10,11 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Share;
 
 /**
- * What one client of an export may.
+ * The access that one client has to an export.
  *
- * @param client as the settings name it; {@code *} for everyone
- * @param options in the words of {@link Share#options}
- * @param lost settings that have no such word
+ * @param client as written in the configuration; {@code *} for everyone
+ * @param options named as in {@link Share#options}
+ * @param lost settings that have no equivalent share option
  */
 record NfsGrant(String client, boolean readOnly, Map<String, String> options, List<String> lost) {
     /** @throws Invalid if one client may what another may not: a share has one set of rights, and nobody gets more than before */
@@ -26,7 +26,7 @@ record NfsGrant(String client, boolean readOnly, Map<String, String> options, Li
         for (NfsGrant grant : grants) {
             if (grant.readOnly != first.readOnly || !grant.options.equals(first.options)) {
                 throw new Invalid(
-                        "client", grant.client, "the rights of \"" + first.client + "\": a share has one set of them");
+                        "client", grant.client, "the same access options as \"" + first.client + "\": all clients of a share have the same options");
             }
             lost.addAll(grant.lost);
         }

@@ -16,10 +16,12 @@ import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Share;
 
 /**
- * Asks a group's NFS server for its exports as a client inside the group host does: the port mapper, then a mount of
- * each, then a name looked up in it, which costs the same in a folder of a million files. Over three connections for all
- * of them, since a process for each took 3 s for 1,000. NFSv3, which leaves no trace at the server; an export of NFSv4
- * alone is asked by libnfs, whose trace delays opens at the next start if that comes within a lease.
+ * Probes a group's NFS exports as a client inside the group's network namespace. It queries the port mapper, mounts
+ * each export and looks up one name in it, which takes no longer in a directory of a million files. All exports share
+ * three connections, because one process per export took 3 s for 1,000 exports.
+ *
+ * <p>The probe uses NFSv3, which leaves no state on the server. An NFSv4-only export is probed with libnfs. That
+ * leaves client state, which delays opens if the server next starts within one lease period.
  */
 final class NfsProbe {
     private static final int PORT_MAPPER = 100000;

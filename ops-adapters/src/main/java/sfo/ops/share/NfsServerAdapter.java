@@ -21,11 +21,15 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.NfsServer;
 
 /**
- * The group's own NFS-Ganesha (NFSv3 and v4), with an rpcbind and a D-Bus of its own. Its recovery folder is the
- * resource's state folder, so that clients reclaim their NFSv4 opens and locks on any host. Exports change on the running
- * server: the whole file is rendered anew and read again, others are not touched. Options of a share are Ganesha's own
- * names; {@code Squash} is {@code Root_Squash} unless it says otherwise, and {@code guest} means nothing to NFS.
- * Facts: {@code running} (yes or broken), {@code config} as the server loaded it, {@code exports} as it says itself.
+ * Runs a group's NFS-Ganesha server (NFSv3 and v4) with its own rpcbind and D-Bus. The recovery directory is the
+ * resource's state directory, so clients can reclaim their NFSv4 opens and locks on any host.
+ *
+ * <p>Exports are changed on the running server: the whole file is rendered and reloaded, and unchanged exports are not
+ * affected. Share options use Ganesha's names. {@code Squash} defaults to {@code Root_Squash}, and {@code guest} has
+ * no effect on NFS.
+ *
+ * <p>Facts: {@code running} (yes or broken), {@code config} as the server loaded it, and {@code exports} as the server
+ * reports them.
  */
 public final class NfsServerAdapter implements Adapter<NfsServer> {
     private static final int PORT = 2049;
@@ -108,7 +112,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         Exec.Output durable = exec.run(call, "chattr", "+D", state.toString());
         if (!durable.ok()) {
             call.progress()
-                    .accept("no synchronous folders on " + state + ": "
+                    .accept("cannot enable synchronous directory updates on " + state + ": "
                             + durable.err().strip());
         }
     }
@@ -146,7 +150,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
                 // after a change that was cut off it may have read either; if this one is, too, it is started anew
                 RunFiles.delete(server.file(LOADED));
             }
-            call.progress().accept("NFS exports of " + server.group() + " change in place");
+            call.progress().accept("updating the NFS exports of " + server.group() + " without a restart");
             reload(server, config, call);
         }
         awaitExports(server, exports, call);
@@ -156,8 +160,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
     private void awaitExports(Server server, String exports, Call call) throws HostException {
         String said = exports(showExports(server, call).out());
         while (!said.equals(exports) && !exports.isEmpty()) {
-            call.check("waiting for the NFS server of " + server.group() + " to serve '" + exports + "', it serves '"
-                    + said + "': " + RunFiles.tail(server.file("ganesha.log")));
+            call.check("waiting for the NFS server of " + server.group() + " to serve '" + exports + "' (currently serving '" + said + "'): " + RunFiles.tail(server.file("ganesha.log")));
             RunFiles.pause();
             said = exports(showExports(server, call).out());
         }
@@ -176,9 +179,9 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         String news = "";
         while (!news.contains("Reread exports complete")) {
             if (news.contains("Error while parsing")) {
-                throw new HostException("the NFS server of " + server.group() + " refuses its exports: " + news);
+                throw new HostException("the NFS server of " + server.group() + " rejected the export configuration: " + news);
             }
-            call.check("waiting for the NFS server of " + server.group() + " to read its exports again");
+            call.check("waiting for the NFS server of " + server.group() + " to reload its exports");
             RunFiles.pause();
             String text = RunFiles.read(log);
             news = text.substring(Math.min(read, text.length()));
@@ -207,7 +210,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
                 "/org/ganesha/nfsd/ExportMgr",
                 "org.ganesha.nfsd.exportmgr.ShowExports");
         if (reply.ok() && !reply.out().startsWith("method return")) {
-            throw new HostException("dbus-send printed no reply of the NFS server of " + server.group() + ": "
+            throw new HostException("dbus-send printed no reply from the NFS server of " + server.group() + ": "
                     + reply.out().strip());
         }
         return reply;

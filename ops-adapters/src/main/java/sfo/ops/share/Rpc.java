@@ -11,7 +11,7 @@ import java.net.SocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** ONC RPC over one TCP connection (RFC 5531), with XDR (RFC 4506) as far as mounting and looking up need it. */
+/** ONC RPC over one TCP connection (RFC 5531), with the subset of XDR (RFC 4506) that mount and lookup calls need. */
 final class Rpc implements AutoCloseable {
     private static final int LAST_FRAGMENT = 0x80000000;
     private static final int MAX_REPLY = 1 << 20;

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import sfo.ops.api.HostException;
 
-/** The files of a running server: replaced whole or not at all, removed with it. */
+/** The runtime files of a server. They are replaced atomically and removed when the server stops. */
 public final class RunFiles {
     private RunFiles() {}
 
@@ -52,7 +52,7 @@ public final class RunFiles {
             Files.createDirectories(folder);
             Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString(mode));
         } catch (IOException e) {
-            throw new HostException("cannot make " + folder + ": " + e.getMessage(), e);
+            throw new HostException("cannot create " + folder + ": " + e.getMessage(), e);
         }
     }
 

@@ -13,7 +13,9 @@ import sfo.ops.exec.Exec;
 import sfo.protocol.control.Import;
 import sfo.protocol.model.Invalid;
 
-/** Settings of another server as the shares that are in them. Which server's a file is, its content tells. */
+/**
+ * Reads the shares from another server's configuration files. The type of server is detected from each file's content.
+ */
 public final class SettingsFile {
     private static final Pattern GANESHA =
             Pattern.compile("(?im)^[ \\t]*+(\\w++(\\s|#.*+)*+\\{|%(include|dir|url)\\s)");
@@ -50,7 +52,7 @@ public final class SettingsFile {
                     .filter(line -> !line.isEmpty() && !line.startsWith("#") && !line.startsWith(";"))
                     .findFirst();
             if (first.isEmpty()) {
-                items.add(new Import.Skipped(file.toString(), file.toString(), "nothing is in it but comments"));
+                items.add(new Import.Skipped(file.toString(), file.toString(), "the file is empty or contains only comments"));
             } else if (first.get().startsWith("/") || first.get().startsWith("\"")) {
                 exports.put(file, text);
             } else if (SAMBA.matcher(text).find()) {
@@ -88,7 +90,7 @@ public final class SettingsFile {
     /** @throws Invalid unless it is the whole path of a folder, and can stand in the settings of a group's server */
     static String folder(String path) {
         if (!path.startsWith("/") || !ShareFolders.isPlain(path)) {
-            throw new Invalid("path", path, "a whole path, /..., and " + ShareFolders.PLAIN);
+            throw new Invalid("path", path, "an absolute path, as " + ShareFolders.PLAIN);
         }
         return Path.of(path).normalize().toString();
     }

@@ -14,7 +14,7 @@ import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Resource;
 
-/** Finds what would keep a share from being served, without asking a server. */
+/** Finds problems that would prevent a share from being served, without contacting a server. */
 public final class ShareChecks {
     private ShareChecks() {}
 

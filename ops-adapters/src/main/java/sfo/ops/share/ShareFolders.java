@@ -10,7 +10,7 @@ import sfo.ops.api.HostException;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Share;
 
-/** What SMB and NFS shares have in common: where their folders are, who may come, and which sets of them make sense. */
+/** Logic common to SMB and NFS shares: directory locations, allowed clients and validation of a set of shares. */
 final class ShareFolders {
     /** The folder that a share without a path serves. */
     static final String ROOT = "data";
@@ -23,9 +23,9 @@ final class ShareFolders {
     static Path of(Share share, Map<String, String> mounts) throws HostException {
         String mount = mounts.get(share.volume());
         if (mount == null) {
-            throw new HostException("share " + share.name() + " lies on volume " + share.volume()
-                    + ", which is not mounted by this plan (mounted are " + mounts.keySet()
-                    + "); type: sfo share list");
+            throw new HostException("share " + share.name() + " is on volume " + share.volume()
+                    + ", which is not mounted by this plan (mounted volumes: " + mounts.keySet()
+                    + "); run: sfo share list");
         }
         return Path.of(mount, share.path().isEmpty() ? ROOT : share.path());
     }
@@ -42,7 +42,7 @@ final class ShareFolders {
                     Files.createDirectory(folder);
                 } catch (IOException e) {
                     throw new HostException(
-                            "cannot make " + folder + " for share " + share.name() + ": " + e.getMessage(), e);
+                            "cannot create " + folder + " for share " + share.name() + ": " + e.getMessage(), e);
                 }
             }
             if (!Files.isDirectory(folder)) {
@@ -103,7 +103,7 @@ final class ShareFolders {
     static void allowed(Share share, String key, java.util.Set<String> allowed) throws HostException {
         if (!allowed.contains(key)) {
             throw new HostException(
-                    "share " + share.name() + ": option '" + key + "' is not one that may be set; allowed are "
+                    "share " + share.name() + ": option '" + key + "' is not supported; supported options are "
                             + String.join(", ", new java.util.TreeSet<>(allowed)));
         }
     }

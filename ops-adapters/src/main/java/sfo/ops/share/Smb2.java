@@ -13,8 +13,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
 /**
- * An anonymous SMB session over one TCP connection (MS-SMB2, MS-NLMP), as far as asking for shares and looking up a name
- * need it. What the server says is told as its status: 0 is success, see {@link #words}.
+ * An anonymous SMB session over one TCP connection (MS-SMB2, MS-NLMP). It implements only what is needed to connect to
+ * a share and look up a name. Results are the server's status codes: 0 is success, see {@link #words}.
  */
 final class Smb2 implements AutoCloseable {
     static final int NOT_FOUND = 0xC0000034;

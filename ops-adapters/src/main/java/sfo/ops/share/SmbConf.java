@@ -19,7 +19,10 @@ import sfo.protocol.model.Share;
 import sfo.protocol.model.ShareOptions;
 import sfo.protocol.plan.Resource.SmbServer;
 
-/** Renders a group's smb.conf: the same text from the same server on every host, but for the agent's run folder. */
+/**
+ * Renders a group's smb.conf. The same server definition produces the same text on every host, except for the agent's
+ * run directory.
+ */
 final class SmbConf {
     /** Settings of a share that can't reach beyond it: no commands, no modules, no other paths. */
     static final Set<String> OPTIONS = Stream.concat(
@@ -111,7 +114,7 @@ final class SmbConf {
 
     private static void share(StringBuilder out, Share share, Path path) throws HostException {
         if (RESERVED.contains(share.name().toLowerCase(Locale.ROOT))) {
-            throw new HostException("share " + share.name() + ": the name is Samba's own; choose another");
+            throw new HostException("share " + share.name() + ": this name is reserved by Samba; choose another name");
         }
         out.append("\n[").append(share.name()).append("]\n");
         line(out, "path", ShareFolders.plain(share, "path", path.toString()));

@@ -19,7 +19,7 @@ import sfo.protocol.control.Import;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Share;
 
-/** Settings of Samba, as its own {@code testparm} understands them: synonyms, defaults and copies are resolved. */
+/** Imports a Samba configuration through {@code testparm}, which resolves synonyms, defaults and copied sections. */
 final class SmbConfReader {
     private static final String IGNORED = "Ignoring ";
 
@@ -41,8 +41,8 @@ final class SmbConfReader {
             return List.of();
         }
         if (Exec.find("testparm").isEmpty()) {
-            throw new HostException("testparm, by which Samba reads "
-                    + sources.get(0).file() + ", is missing: apt-get install samba-common-bin");
+            throw new HostException("testparm is needed to read "
+                    + sources.get(0).file() + " but is not installed; run: apt-get install samba-common-bin");
         }
         Map<String, String> defaults = settings(exec.need(call, "testparm", "-slv", "/dev/null"));
         List<Import.Item> items = new ArrayList<>();
@@ -84,7 +84,7 @@ final class SmbConfReader {
                     throw new Invalid(
                             "file",
                             names(server),
-                            "settings that Samba takes: "
+                            "a configuration that Samba accepts: "
                                     + output.err()
                                             .replace(expanded.toString(), names(server))
                                             .strip());
@@ -114,14 +114,14 @@ final class SmbConfReader {
         items.add(new Import.Skipped(
                 file,
                 "[global]",
-                "the group's server has its own; not taken: users and their passwords, share permissions set from Windows"
+                "the group's SMB server uses its own global settings; not imported: users and their passwords, share permissions set from Windows"
                         + dropped.map(key -> ", " + key).collect(Collectors.joining())));
         output.err()
                 .lines()
                 .filter(line -> line.startsWith(IGNORED))
                 .distinct()
                 .forEach(line ->
-                        items.add(new Import.Skipped(file, line.substring(IGNORED.length()), "Samba ignores it")));
+                        items.add(new Import.Skipped(file, line.substring(IGNORED.length()), "ignored by Samba")));
         return items;
     }
 
@@ -166,7 +166,7 @@ final class SmbConfReader {
                     "a share of one directory; printers and [homes] cannot be imported. For home directories, share their parent directory");
         }
         if (!settings.isYes("available")) {
-            throw new Invalid("available", "No", "a share that is switched on");
+            throw new Invalid("available", "No", "an enabled share");
         }
         if (settings.isChanged(SmbSource.UNREAD)) {
             throw SourceFiles.unreadInclude(settings.get(SmbSource.UNREAD));

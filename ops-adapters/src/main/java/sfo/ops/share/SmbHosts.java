@@ -36,7 +36,7 @@ record SmbHosts(List<String> allow, List<String> deny) {
         List<String> allow = SmbSettings.words(allowed);
         List<String> deny = SmbSettings.words(denied);
         if (hasExcept(allow)) {
-            throw new Invalid(ALLOW, allowed, "no EXCEPT: a share can't keep out one of a network");
+            throw new Invalid(ALLOW, allowed, "no EXCEPT: a share cannot exclude individual clients of an allowed network");
         }
         if (allow.isEmpty()) {
             return new SmbHosts(allow, deny);
@@ -112,7 +112,7 @@ record SmbHosts(List<String> allow, List<String> deny) {
     private static String deniedNetwork(String entry) {
         return Clients.address(standardForm(entry))
                 .orElseThrow(() -> new Invalid(
-                        DENY, entry, "an address or network, such as 10.0.0.0/24; names are not looked up"));
+                        DENY, entry, "an address or network, such as 10.0.0.0/24; host names are not resolved"));
     }
 
     private static boolean hasExcept(List<String> entries) {

@@ -14,8 +14,8 @@ import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Share;
 
 /**
- * Asks a group's SMB server for its shares as an anonymous client inside the group host: one connection for all of them,
- * since a stock client takes longer to start than the server.
+ * Probes a group's SMB shares as an anonymous client inside the group's network namespace. All shares use one
+ * connection, because a standard client takes longer to start than the server.
  */
 final class SmbProbe {
     private static final int PORT = 445;

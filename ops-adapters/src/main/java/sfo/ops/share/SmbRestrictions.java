@@ -141,11 +141,11 @@ final class SmbRestrictions {
                     throw refusal(
                             settings,
                             "vfs objects",
-                            "Windows ACLs would no longer hold, and with \"ignore system acls\" no Unix permissions back them");
+                            "Windows ACLs would no longer be enforced, and with \"ignore system acls\" there are no equivalent Unix permissions");
                 }
                 warnings.add(
                         "Windows ACLs (" + module
-                                + ") no longer hold, including their deny entries. Only Unix permissions and POSIX ACLs apply.");
+                                + ") are no longer enforced, including their deny entries. Only Unix permissions and POSIX ACLs apply.");
             } else if (!HARMLESS_MODULES.contains(module)) {
                 throw refusal(settings, "vfs objects", "module " + module + " would no longer control access");
             }

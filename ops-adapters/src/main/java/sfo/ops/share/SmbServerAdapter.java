@@ -20,10 +20,15 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.SmbServer;
 
 /**
- * The group's own Samba. Its user database and SID lie in the resource's state folder, so users and access lists are
- * the same on every host; users, but for those of a domain, need an account of the same name there. A change of the shares reaches the running
- * server without a break for others; clients of a share that was removed or changed are made to connect to it again.
- * Facts: {@code running} (yes or broken), {@code config} as the server loaded it, {@code served} as it says itself.
+ * Runs a group's Samba server. Its user database and SID are stored in the resource's state directory, so users and
+ * access lists are the same on every host. Users other than domain users need a Unix account of the same name on each
+ * host.
+ *
+ * <p>Share changes are applied to the running server. Clients of a removed or changed share must reconnect; other
+ * clients are not interrupted.
+ *
+ * <p>Facts: {@code running} (yes or broken), {@code config} as the server loaded it, and {@code served} as the server
+ * reports it.
  */
 public final class SmbServerAdapter implements Adapter<SmbServer> {
     private static final int PORT = 445;
@@ -152,7 +157,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         if (loaded.equals(config) && there.equals(config)) {
             return false;
         }
-        call.progress().accept("SMB shares of " + server.group() + " change in place");
+        call.progress().accept("updating the SMB shares of " + server.group() + " without a restart");
         Set<String> changed = new TreeSet<>();
         for (Map<String, String> each : List.of(was, SmbConf.sections(there))) {
             each.forEach((share, text) -> {

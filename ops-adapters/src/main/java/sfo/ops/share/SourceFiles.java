@@ -111,10 +111,10 @@ final class SourceFiles {
     }
 
     private static Invalid missing(Path file) {
-        return new Invalid("file", file, "a file that is there, of at most " + MAX_KIB + " KiB");
+        return new Invalid("file", file, "an existing file of at most " + MAX_KIB + " KiB");
     }
 
     static Invalid unreadable(Path file, IOException cause) {
-        return new Invalid("file", file, "one that the agent can read (" + cause + ")");
+        return new Invalid("file", file, "a file that the agent can read (" + cause + ")");
     }
 }

@@ -14,10 +14,12 @@ import java.util.Map;
 import sfo.ops.api.HostException;
 
 /**
- * What of the distribution would mount or serve, at boot, what travels: lines of fstab; and lines of the settings of
- * Samba, NFS-Ganesha, tgt, the kernel's NFS server and DRBD where that service is enabled; and ZFS pools that a cache file, a unit
- * or a scan of all disks would import. A survivor's own shares on its own
- * services are no matter: the group's servers have a namespace of their own. Reads files only.
+ * Finds host configuration that would mount or serve a group's resources at boot: fstab entries; configuration lines
+ * of Samba, NFS-Ganesha, tgt, the kernel NFS server and DRBD, if that service is enabled; and ZFS pools that a cache
+ * file, a unit or a scan of all disks would import.
+ *
+ * <p>Shares that the surviving appliance serves with its own services do not conflict, because the group's servers
+ * have their own namespace. This class only reads files.
  */
 public final class StartedAtBoot {
     /** A service by its systemd units and init scripts, with the settings that say what it serves. */
@@ -80,7 +82,7 @@ public final class StartedAtBoot {
             List<String> links = enabled(cache.getValue());
             if (!links.isEmpty() && caches(cache.getKey(), pool)) {
                 found.add("/" + cache.getKey() + ": pool " + pool + " (imported at boot: " + links.get(0)
-                        + "); zpool set cachefile=none " + pool);
+                        + "); run: zpool set cachefile=none " + pool);
             }
         }
         for (String link : enabled(new Service(List.of("zfs-import@" + escaped(pool)), List.of()))) {
@@ -89,8 +91,8 @@ public final class StartedAtBoot {
         found.addAll(naming("etc/default/zfs", List.of(pool), ""));
         List<String> scans = enabled(SCAN);
         if (!scans.isEmpty() && backing.startsWith("/dev/") && isEmpty("etc/zfs/zpool.cache")) {
-            found.add("/" + scans.get(0) + ": imports whatever pools it finds on disks, so pool " + pool + " on "
-                    + backing + " past its mirror");
+            found.add("/" + scans.get(0) + ": imports every pool found on disk, including pool " + pool + " on "
+                    + backing + ", which bypasses replication");
         }
         return found;
     }

@@ -1,6 +1,7 @@
 /**
- * A group's own SMB and NFS servers in its group host: rendered settings, live changes, and a real client that asks each
- * share. Knows the adapters' contract, the protocol's plan, and the network's namespaces; nothing of the agent.
+ * A group's SMB and NFS servers, which run in the group's network namespace: configuration rendering, live changes,
+ * and probes that connect to each share as a real client. Depends on the adapter API, the protocol's plan and the
+ * network namespaces, but not on the agent.
  */
 @NullMarked
 package sfo.ops.share;
