@@ -167,7 +167,7 @@ class ArchiveTest {
     void keepsTheSourceIfTheCopyFails() throws Exception {
         Path source = write("tank/scan", "new");
         ssh("exit 255");
-        assertThatThrownBy(() -> tier("ssh")).hasMessageContaining("rsync ended with");
+        assertThatThrownBy(() -> tier("ssh")).hasMessageContaining("rsync exited with status");
         assertThat(source).exists();
     }
 

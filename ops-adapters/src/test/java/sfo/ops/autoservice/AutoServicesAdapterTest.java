@@ -110,7 +110,7 @@ class AutoServicesAdapterTest extends AdapterContract<AutoServices> {
         CompletableFuture<String> run = begin(services());
         VolumeServices restarted = services();
         restarted.endLeft(GROUP, SCRUB, call());
-        assertThatThrownBy(() -> run.get(20, TimeUnit.SECONDS)).hasMessageContaining("ended with");
+        assertThatThrownBy(() -> run.get(20, TimeUnit.SECONDS)).hasMessageContaining("exited with status");
         Files.delete(folder.root().resolve("began"));
         CompletableFuture<String> another = begin(services());
         Services.takeAway(restarted.adapter());

@@ -154,7 +154,7 @@ class BtrfsServicesTest {
 
             AutoService inside =
                     Services.let(host.adapter(), Services.of(Kind.SYNC, "", "btrfs://" + mount, false, Selection.NONE));
-            assertThatThrownBy(() -> host.check(GROUP, inside, call())).hasMessageContaining("outside of the volume");
+            assertThatThrownBy(() -> host.check(GROUP, inside, call())).hasMessageContaining("outside the volume");
         } finally {
             exec.need(call(), "umount", there.toString());
         }

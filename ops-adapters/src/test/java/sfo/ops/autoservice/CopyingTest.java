@@ -181,15 +181,15 @@ class CopyingTest {
         AutoService sync = let(Kind.SYNC, "", false, Selection.NONE);
         host.check(GROUP, sync, call());
         Files.delete(there);
-        assertThatThrownBy(() -> host.check(GROUP, sync, call())).hasMessageContaining("is no folder here");
-        assertThatThrownBy(() -> host.sync(GROUP, sync, call())).hasMessageContaining("is no folder here");
+        assertThatThrownBy(() -> host.check(GROUP, sync, call())).hasMessageContaining("is not a directory");
+        assertThatThrownBy(() -> host.sync(GROUP, sync, call())).hasMessageContaining("is not a directory");
         Files.createSymbolicLink(there, tank.resolve("luns"));
-        assertThatThrownBy(() -> host.check(GROUP, sync, call())).hasMessageContaining("outside of the volume");
+        assertThatThrownBy(() -> host.check(GROUP, sync, call())).hasMessageContaining("outside the volume");
         AutoService missing = let(Kind.SYNC, "missing", false, Selection.NONE);
         assertThatThrownBy(() -> host.check(GROUP, missing, call()))
-                .hasMessageContaining("expected a folder of volume");
+                .hasMessageContaining("does not exist");
         Files.createSymbolicLink(tank.resolve("out"), dir);
         AutoService out = let(Kind.SYNC, "out", false, Selection.NONE);
-        assertThatThrownBy(() -> host.check(GROUP, out, call())).hasMessageContaining("leads out of it");
+        assertThatThrownBy(() -> host.check(GROUP, out, call())).hasMessageContaining("resolves to a location outside");
     }
 }

@@ -55,7 +55,7 @@ class ExecTest {
     void oneThatHangsIsEndedInTimeAndSoAreItsChildren() throws Exception {
         assertThatThrownBy(() -> shell(briefly(), FORKS + "exec sleep 600"))
                 .isInstanceOf(HostException.class)
-                .hasMessageContaining("time ran out while running sh -c");
+                .hasMessageContaining("timed out while running sh -c");
         assertNothingIsLeft();
     }
 
@@ -64,7 +64,7 @@ class ExecTest {
         String awaitsChild = "while ! [ -e \"$0\" ]; do sleep 0.01; done";
         assertThatThrownBy(() -> shell(Call.within(Duration.ofSeconds(20)), FORKS + awaitsChild))
                 .isInstanceOf(HostException.class)
-                .hasMessageContaining("a child of it keeps its output open");
+                .hasMessageContaining("keeping its output open");
         assertNothingIsLeft();
     }
 
@@ -114,7 +114,7 @@ class ExecTest {
         assertThat(second.err()).contains("is full");
         assertThatThrownBy(() ->
                         exec.pipe(briefly(), List.of("true"), List.of("sh", "-c", FORKS + "exec sleep 600", child0())))
-                .hasMessageContaining("time ran out while running true | sh -c");
+                .hasMessageContaining("timed out while running true | sh -c");
         assertNothingIsLeft();
     }
 

@@ -63,7 +63,7 @@ class FenceAgentsTest {
 
         assertThat(agents.ask("a")).isEqualTo(new Finding(false, "Status: ON"));
         assertThat(power).as("who asks switches nothing").hasContent("on");
-        assertThat(agents.switchOff("a")).isEqualTo(new Finding(true, "Success: Powered OFF; then: Status: OFF"));
+        assertThat(agents.switchOff("a")).isEqualTo(new Finding(true, "Success: Powered OFF; status check: Status: OFF"));
         assertThat(power).hasContent("off");
         assertThat(agents.switchOff("a").off()).as("once more").isTrue();
         assertThat(agents.plugins()).singleElement().satisfies(plugin -> {
@@ -116,7 +116,7 @@ class FenceAgentsTest {
             FenceAgents agents = agents("fence_ipmilan", options, LONG);
             assertThat(agents.ask("a").off()).isFalse();
             assertThat(victim.isAlive()).isTrue();
-            assertThat(agents.switchOff("a")).isEqualTo(new Finding(true, "Success: Powered OFF; then: Status: OFF"));
+            assertThat(agents.switchOff("a")).isEqualTo(new Finding(true, "Success: Powered OFF; status check: Status: OFF"));
             assertThat(victim.isAlive()).isFalse();
         } finally {
             controller.destroyForcibly();
@@ -148,18 +148,18 @@ class FenceAgentsTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "echo 'Status: OFF'; exit 0            | it ended with 0: Status: OFF",
-                "echo 'Status: ON'; exit 2             | it ended with 2: Status: ON",
-                "echo 'no such option --plug' >&2; exit 2 | it ended with 2: no such option --plug",
-                "head -c 100000 /dev/urandom; exit 0   | it ended with 0",
-                "exit 0                                | it ended with 0 and said nothing",
-                "echo 'Unable to connect: hunter=2' >&2; exit 1 | it ended with 1: Unable to connect: ***",
+                "echo 'Status: OFF'; exit 0            | exited with status 0: Status: OFF",
+                "echo 'Status: ON'; exit 2             | exited with status 2: Status: ON",
+                "echo 'no such option --plug' >&2; exit 2 | exited with status 2: no such option --plug",
+                "head -c 100000 /dev/urandom; exit 0   | exited with status 0",
+                "exit 0                                | exited with status 0 and no output",
+                "echo 'Unable to connect: hunter=2' >&2; exit 1 | exited with status 1: Unable to connect: ***",
             })
     void onlyAClearWordCounts(String says, String why) throws Exception {
         FenceAgents agents = script(LONG, says);
         assertThatThrownBy(() -> agents.ask("a"))
                 .isInstanceOf(HostException.class)
-                .hasMessageContaining("does not say whether a is on or off")
+                .hasMessageContaining("did not report whether a is on or off")
                 .hasMessageContaining(why)
                 .satisfies(e -> assertThat(String.valueOf(e.getMessage())).hasSizeLessThan(600));
         assertThatThrownBy(() -> agents.switchOff("a")).isInstanceOf(HostException.class);
@@ -169,7 +169,7 @@ class FenceAgentsTest {
     void whatSaysThatItSwitchedOffAndIsFoundOnIsOn() throws Exception {
         FenceAgents agents = script(
                 LONG, "case \"$told\" in *action=off*) echo 'Success: Powered OFF' ;; *) echo 'Status: ON' ;; esac");
-        assertThat(agents.switchOff("a")).isEqualTo(new Finding(false, "Success: Powered OFF; then: Status: ON"));
+        assertThat(agents.switchOff("a")).isEqualTo(new Finding(false, "Success: Powered OFF; status check: Status: ON"));
     }
 
     @Test
@@ -180,7 +180,7 @@ class FenceAgentsTest {
                 "echo 'Status: OFF'; exit 2");
         Finding found = agents.switchOff("a");
         assertThat(found.off()).isTrue();
-        assertThat(found.detail()).contains("time ran out").endsWith("then: Status: OFF");
+        assertThat(found.detail()).contains("timed out").endsWith("status check: Status: OFF");
         long child = Long.parseLong(Files.readString(folder.resolve("child")).strip());
         assertThat(ProcessHandle.of(child).filter(ProcessHandle::isAlive)).isEmpty();
     }
@@ -190,7 +190,7 @@ class FenceAgentsTest {
         FenceAgents agents = script(LONG, "echo 'Status: OFF'; exit 2");
         Path secrets = folder.resolve("secrets");
         Files.setPosixFilePermissions(secrets, PosixFilePermissions.fromString("rw-r-----"));
-        assertThatThrownBy(() -> agents.ask("a")).hasMessage(secrets + " is open to others: chmod 600 " + secrets);
+        assertThatThrownBy(() -> agents.ask("a")).hasMessage(secrets + " is accessible to other users; run: chmod 600 " + secrets);
 
         Files.writeString(secrets, "ok=1\nhunter2\n");
         Files.setPosixFilePermissions(secrets, PosixFilePermissions.fromString("rw-------"));
@@ -210,6 +210,6 @@ class FenceAgentsTest {
             assertThat(plugin.usable()).isFalse();
             assertThat(plugin.lacks()).containsExactly("fence_nowhere: apt-get install fence-agents");
         });
-        assertThatThrownBy(() -> agents.ask("b")).hasMessage("the settings name no fence device for b");
+        assertThatThrownBy(() -> agents.ask("b")).hasMessage("no fence device is configured for b");
     }
 }

@@ -91,6 +91,6 @@ class AllocatedFilesTest {
         Lun smaller = new Lun(1, "tank", "luns/vm-1", 32L << 20, "5f0c3b2a19d84e77");
         assertThatThrownBy(() -> files().make("g1", smaller, call(5)))
                 .isInstanceOf(HostException.class)
-                .hasMessageContaining("has 16777216 bytes: expected 33554432");
+                .hasMessageContaining("has 16777216 bytes, expected 33554432");
     }
 }

@@ -329,7 +329,7 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
         Files.delete(dir.resolve("vol/.sfo/chap/esx-1"));
         adapter.revert(server(open), Facts.NOTHING, call());
         assertThat(refused(() -> adapter.apply(server(withUserOnly(open, "esx-1")), call())))
-                .hasMessageContaining("the secret of CHAP user esx-1 is on none of the volumes");
+                .hasMessageContaining("the secret of CHAP user esx-1 was not found");
     }
 
     private static IscsiTarget withUserOnly(IscsiTarget t, String user) {
@@ -382,8 +382,8 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
         assertThat(adapter.holds(server(vm), adapter.inspect(server(vm), call())))
                 .isFalse();
         assertThat(refused(() -> adapter.apply(server(vm), call())))
-                .hasMessageContaining(file + " is not there")
-                .hasMessageContaining("put it back");
+                .hasMessageContaining(file + " does not exist")
+                .hasMessageContaining("move it back");
         assertThat(file).doesNotExist();
     }
 

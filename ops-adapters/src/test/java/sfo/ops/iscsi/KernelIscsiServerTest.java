@@ -196,7 +196,7 @@ class KernelIscsiServerTest extends CommandsContract<IscsiServer> {
         Path own = Files.createDirectories(TARGETS.resolve(vm.iqn()).resolve(part));
         assertThat(adapter().taken(lab.group, List.of(vm), call())).hasSize(1);
         assertThatThrownBy(() -> adapter().apply(server(vm), call()))
-                .hasMessageContaining(vm.iqn() + " is one of this host itself; targetcli /iscsi delete");
+                .hasMessageContaining(vm.iqn() + " already exists in this host's own iSCSI configuration; targetcli /iscsi delete");
         adapter().revert(server(vm), Facts.NOTHING, call());
         assertThat(own).exists();
 
@@ -205,7 +205,7 @@ class KernelIscsiServerTest extends CommandsContract<IscsiServer> {
         assertThat(adapter().taken(lab.group, List.of(vm), call())).isEmpty();
         assertThat(adapter().taken("other", List.of(vm), call()))
                 .extracting(Lack::what)
-                .containsExactly("target " + vm.iqn() + " is served here for group " + lab.group);
+                .containsExactly("target " + vm.iqn() + " is already served on this appliance for group " + lab.group);
     }
 
     private Exec.Output as(String login, IscsiTarget target) throws Exception {

@@ -237,7 +237,7 @@ class FailoverInterfaceTest {
         apply(closed(definition));
         assertThatThrownBy(() -> apply(raised(definition)))
                 .isInstanceOf(HostException.class)
-                .hasMessageContaining("gateway 10.77.0.1 does not answer 10.77.0.100 on NIC eth0");
+                .hasMessageContaining("gateway 10.77.0.1 is not responding to 10.77.0.100 on NIC eth0");
         assertThat(inspect(raised(definition)).get("state")).isEqualTo("down");
     }
 
@@ -277,8 +277,8 @@ class FailoverInterfaceTest {
     @Test
     void whatComesFirstIsNamed() {
         assertThatThrownBy(() -> apply(closed(Lan.usual())))
-                .hasMessageContaining("group host " + HOST + " is not here");
-        assertThatThrownBy(() -> apply(open(Lan.usual()))).hasMessageContaining("group host " + HOST + " is not here");
+                .hasMessageContaining("namespace " + HOST + " does not exist");
+        assertThatThrownBy(() -> apply(open(Lan.usual()))).hasMessageContaining("namespace " + HOST + " does not exist");
         FailoverInterface wrong =
                 Lan.definition("fo0", new Nic("eth9", Nic.Use.SHARED), Lan.given(Lan.MAC), List.of(), Lan.V4 + "/24");
         assertThatThrownBy(() -> {

@@ -96,14 +96,14 @@ class SpareNicTest {
         "addr add 10.99.0.1/24 dev eth1,has the address 10.99.0.1/24",
         "link add br9 type bridge;link set eth1 master br9,a port of br9",
         "link add link eth1 name mv9 type macvlan,carries mv9",
-        "link set eth1 up;route add default dev eth1,the default route goes over it",
-        "link set eth1 up;route add 10.98.0.0/16 dev eth1,a route to 10.98.0.0/16 goes over it",
+        "link set eth1 up;route add default dev eth1,used by the default route",
+        "link set eth1 up;route add 10.98.0.0/16 dev eth1,used by a route to 10.98.0.0/16",
         "link add link eth1 name fo9 netns HOST type macvlan,carries fo9 of a group"
     })
     void oneInUseIsRefusedWithTheReason(String use, String reason) throws Exception {
         lan.ip.act(APPLIANCE, List.of(use.replace("HOST", HOST.toString()).split(";", -1)), Lan.call());
         assertThatThrownBy(() -> closed.apply(CLOSED, Lan.call()))
-                .hasMessageContaining("NIC eth1 can't be moved")
+                .hasMessageContaining("cannot move NIC eth1")
                 .hasMessageContaining(reason);
         assertThat(lan.ip.link(APPLIANCE, "eth1", Lan.call())).isPresent();
         assertThat(lan.network("a").nics(Lan.call())).contains(nic(reason));

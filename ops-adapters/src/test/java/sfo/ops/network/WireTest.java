@@ -132,8 +132,8 @@ class WireTest {
         assertThat(found).extracting(LifeProbe.Finding::carrier).containsExactly(true, true, true, true, false, false);
         assertThat(found.get(0).detail()).contains("ARP from").contains("eth0");
         assertThat(found.get(1).detail()).contains("neighbour advertisement from");
-        assertThat(found.get(4).detail()).contains("this appliance itself");
-        assertThat(found.get(5).detail()).isEqualTo("no NIC leads to it");
+        assertThat(found.get(4).detail()).contains("local address");
+        assertThat(found.get(5).detail()).isEqualTo("no route to this address");
     }
 
     /** Of a and b, frames reach only b. */
@@ -202,6 +202,6 @@ class WireTest {
                 .probe()
                 .probe(List.of(Lan.address("192.0.2.1"), Lan.address("192.0.2.9")), Optional.empty(), Lan.call());
         assertThat(found).extracting(LifeProbe.Finding::answered).containsExactly(true, false);
-        assertThat(found.get(0).detail()).isEqualTo("ICMP echo by way of eth0: echo reply");
+        assertThat(found.get(0).detail()).isEqualTo("ICMP echo routed through eth0: echo reply");
     }
 }

@@ -44,7 +44,7 @@ class GroupServersTest {
         Call call = Call.within(Duration.ofSeconds(5));
         assertThatThrownBy(() -> servers.start(server, List.of("true"), List.of(), call))
                 .isInstanceOf(HostException.class)
-                .hasMessageContaining("expected /run/netns/sfo-sv-nowhere")
+                .hasMessageContaining("does not exist at /run/netns/sfo-sv-nowhere")
                 .hasMessageContaining("sfo resume");
     }
 
@@ -82,7 +82,7 @@ class GroupServersTest {
             Call call = GroupHostLab.call(20);
             servers.start(server, List.of("ls", "/no/such/folder"), List.of(), call);
             assertThatThrownBy(() -> servers.awaitListening(server, 445, call))
-                    .hasMessageContaining("ended before it listened on port 445")
+                    .hasMessageContaining("exited before listening on port 445")
                     .hasMessageContaining("/no/such/folder");
             servers.start(server, List.of("printf", "caf\\351 is no UTF-8"), List.of(), call);
             assertThatThrownBy(() -> servers.awaitListening(server, 445, call)).hasMessageContaining("is no UTF-8");

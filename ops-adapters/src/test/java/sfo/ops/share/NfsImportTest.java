@@ -33,7 +33,7 @@ class NfsImportTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            all(rw) | names are not looked up
+            all(rw) | names are not resolved
             *(ro=host) | ro=host
             *(rw,allsquash) | allsquash
             *(refer=/b@host) | refer=

@@ -78,12 +78,12 @@ class SettingsFileTest {
         Map<String, String> why = skipped(old("exports"));
         assertThat(why.keySet())
                 .containsExactlyInAnyOrder("/srv/both", "/srv/blank", "/srv/byname", "/srv/secret", "relative");
-        assertThat(why.get("/srv/both")).contains("10.0.0.0/24", "the rights of \"*\"");
+        assertThat(why.get("/srv/both")).contains("10.0.0.0/24", "same access options as \"*\"");
         assertThat(why.get("/srv/blank"))
                 .as("the blank lets everyone write")
-                .contains("client \"*\"", "the rights of \"10.0.0.9\"");
-        assertThat(why.get("/srv/byname")).contains("*.example.com @trusted", "names are not looked up");
-        assertThat(why.get("/srv/secret")).contains("sec=krb5p", "no Kerberos");
+                .contains("client \"*\"", "same access options as \"10.0.0.9\"");
+        assertThat(why.get("/srv/byname")).contains("*.example.com @trusted", "names are not resolved");
+        assertThat(why.get("/srv/secret")).contains("sec=krb5p", "does not support Kerberos");
     }
 
     @Test
@@ -102,7 +102,7 @@ class SettingsFileTest {
 
         Map<String, String> why = skipped(items);
         assertThat(why.get("/srv/ceph")).contains("CEPH");
-        assertThat(why.get("/srv/but-one")).contains("can't keep out one");
+        assertThat(why.get("/srv/but-one")).contains("cannot exclude individual clients");
         assertThat(why.get("/srv/nobody")).contains("RO or RW");
         assertThat(why).containsKey("NFS_CORE_PARAM, LOG");
     }
@@ -149,7 +149,7 @@ class SettingsFileTest {
         assertThat(why.get("[mine]")).contains("/srv/users/%U");
         assertThat(why.get("[macro]")).contains("valid users", "%S");
         assertThat(why.get("[but-one]")).contains("EXCEPT");
-        assertThat(why.get("[off]")).contains("switched on");
+        assertThat(why.get("[off]")).contains("an enabled share");
         assertThat(why.get("[global]")).contains("workgroup").doesNotContain("create mask");
         assertThat(why).containsKey("unknown parameter \"colour\"");
     }
@@ -192,8 +192,8 @@ class SettingsFileTest {
     @CsvSource(delimiter = '|', textBlock = """
             hello                                       | smb.conf ([NAME]
             <project name="x">${y}</project>            | EXPORT { ... }
-            EXPORT { Path = /srv; FSAL { Name = VFS; }  | a } for each {; that of export is missing
-            EXPORT { Path = "/srv                       | an end of each quoted text
+            EXPORT { Path = /srv; FSAL { Name = VFS; }  | a } for each {; block export is not closed
+            EXPORT { Path = "/srv                       | a closing quote
             EXPORT { Path = /srv; } }                   | a { before each }
             """)
     void aBrokenFileIsNamedWithWhatWasExpected(String text, String expected) {
@@ -204,11 +204,11 @@ class SettingsFileTest {
     void aFileThatIsMissingOrTooLongIsSaidSo() throws Exception {
         assertThatThrownBy(() -> SettingsFile.read(folder.resolve("no"), new Exec(), call()))
                 .isInstanceOf(Invalid.class)
-                .hasMessageContaining("a file that is there");
+                .hasMessageContaining("an existing file");
         assertThatThrownBy(() -> read("#".repeat(600_000)))
                 .isInstanceOf(Invalid.class)
                 .hasMessageContaining("512 KiB");
-        assertThat(skipped(read("# none yet\n"))).containsValue("nothing is in it but comments");
+        assertThat(skipped(read("# none yet\n"))).containsValue("the file is empty or contains only comments");
     }
 
     @Test

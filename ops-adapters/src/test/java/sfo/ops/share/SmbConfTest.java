@@ -66,7 +66,7 @@ class SmbConfTest {
     @Test
     void refusesWhatCantBeServed() {
         assertThatThrownBy(() -> SmbConf.render(server(share("homes", 1, Map.of())), RUN))
-                .hasMessageContaining("share homes: the name is Samba's own");
+                .hasMessageContaining("share homes: this name is reserved");
         assertThatThrownBy(() -> SmbConf.render(server(share("docs", 1, Map.of()), share("DOCS", 2, Map.of())), RUN))
                 .hasMessageContaining("two shares are named");
         assertThatThrownBy(() -> SmbConf.render(server(share("a", 1, Map.of()), share("b", 1, Map.of())), RUN))

@@ -139,7 +139,7 @@ class StartedAtBootTest {
         enable("zfs-fuse.service");
         assertThat(ofPool(""))
                 .containsExactly("/etc/zfs/zpool.cache: pool g1.tank (imported at boot: etc/systemd/system/"
-                        + "multi-user.target.wants/zfs-import-cache.service); zpool set cachefile=none g1.tank");
+                        + "multi-user.target.wants/zfs-import-cache.service); run: zpool set cachefile=none g1.tank");
         cache("var/lib/zfs/zpool.cache", "g1.tank");
         assertThat(ofPool(""))
                 .anyMatch(line -> line.startsWith("/var/lib/zfs/zpool.cache: pool g1.tank"))
@@ -160,7 +160,7 @@ class StartedAtBootTest {
     void aScanAtBootWouldFindAPoolOnADiskPastItsMirror() throws Exception {
         enable("zfs-import-scan.service");
         assertThat(ofPool("/var/lib/sfo/tank.img")).isEmpty();
-        assertThat(ofPool("/dev/sdb")).singleElement().asString().contains("pool g1.tank on /dev/sdb past its mirror");
+        assertThat(ofPool("/dev/sdb")).singleElement().asString().contains("pool g1.tank on /dev/sdb, which bypasses replication");
         cache("etc/zfs/zpool.cache", "rpool"); // then it is not run
         assertThat(ofPool("/dev/sdb")).isEmpty();
     }
