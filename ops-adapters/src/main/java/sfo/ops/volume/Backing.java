@@ -23,7 +23,7 @@ import sfo.ops.exec.Durable;
 import sfo.ops.exec.Native;
 import sfo.protocol.model.Volume;
 
-/** The file or block device below a volume. */
+/** The file or block device that stores a volume's data. */
 record Backing(Path path, Volume volume) {
     /** What reads past the cache begin and end at, on any disk of today. */
     private static final int BLOCK = 4096;
@@ -84,7 +84,7 @@ record Backing(Path path, Volume volume) {
         try {
             Path folder = path.toAbsolutePath().getParent();
             if (folder == null) {
-                throw new IOException("it is no file in a folder");
+                throw new IOException("the path has no parent directory");
             }
             Files.createDirectories(folder);
             try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
@@ -93,7 +93,7 @@ record Backing(Path path, Volume volume) {
             }
             Durable.sync(folder);
         } catch (IOException e) {
-            throw new HostException("cannot make " + path + ": " + e.getMessage(), e);
+            throw new HostException("cannot create " + path + ": " + e.getMessage(), e);
         }
     }
 
@@ -111,7 +111,7 @@ record Backing(Path path, Volume volume) {
     /** What a core daemon needs to know of it. */
     List<String> arguments() throws HostException {
         if (!Files.exists(path)) {
-            throw new HostException("the backing of volume " + volume.name() + ", " + path + ", is not there");
+            throw new HostException("the backing storage of volume " + volume.name() + ", " + path + ", does not exist");
         }
         needFree();
         return Core.arguments(path, isDevice(), isWrittenDirectly(), volume.bytes());
@@ -123,12 +123,11 @@ record Backing(Path path, Volume volume) {
         try {
             used = isDevice() ? Native.isUsed(path) : !Mounts.of(path).isEmpty();
         } catch (IOException e) {
-            throw new HostException("cannot look who uses " + path + ": " + e.getMessage(), e);
+            throw new HostException("cannot determine what is using " + path + ": " + e.getMessage(), e);
         }
         if (used) {
-            throw new HostException("the backing of volume " + volume.name() + ", " + path
-                    + ", is used by this host itself, past its mirror: unmount it (see: lsblk), and take it out of what"
-                    + " the host starts at boot, such as /etc/fstab");
+            throw new HostException("the backing storage of volume " + volume.name() + ", " + path
+                    + ", is in use by this host, bypassing the mirror; unmount it (see: lsblk) and remove it from the boot configuration, such as /etc/fstab");
         }
     }
 
@@ -150,7 +149,7 @@ record Backing(Path path, Volume volume) {
                 piece.clear().limit(Mirror.PIECE);
                 while (piece.hasRemaining() && at + piece.position() < volume.bytes()) {
                     if (channel.read(piece, at + piece.position()) < 0) {
-                        throw new IOException("it ends at " + (at + piece.position()) + " bytes");
+                        throw new IOException("unexpected end of file at " + (at + piece.position()) + " bytes");
                     }
                 }
                 // a device may be larger

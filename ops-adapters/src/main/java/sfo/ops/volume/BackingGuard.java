@@ -18,7 +18,10 @@ import sfo.protocol.json.Json;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 
-/** Keeps the built-in mirror from writing to, or serving, a disk that is not the volume's own. Call with the side locked. */
+/**
+ * Prevents the built-in mirror from writing to, or serving, a disk that does not belong to the volume. Call with the
+ * {@link Side} locked.
+ */
 final class BackingGuard {
     private final Exec exec;
     private final Side side;
@@ -43,7 +46,7 @@ final class BackingGuard {
                     .distinct()
                     .collect(Collectors.joining(", "));
         } else if (backing.hasData()) {
-            found = "the file exists already";
+            found = "the file already exists";
         }
         if (!found.isEmpty()) {
             throw new HostException(path() + " is not empty (" + found + "); to erase it, add --wipe");
@@ -143,7 +146,7 @@ final class BackingGuard {
 
     private void needPresent() throws HostException {
         if (!Files.exists(backing.path())) {
-            throw new HostException("the backing of volume " + side.name + ", " + path() + ", is not there");
+            throw new HostException("the backing storage of volume " + side.name + ", " + path() + ", does not exist");
         }
         backing.needLargeEnough();
     }

@@ -17,7 +17,10 @@ import sfo.ops.autoservice.SnapshotVolume;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.Destination;
 
-/** A btrfs, by its commands: its snapshots are subvolumes in one folder of its root. */
+/**
+ * Snapshot, send and scrub operations on a btrfs volume, using the btrfs commands. Snapshots are subvolumes in one
+ * directory under the volume's root.
+ */
 final class BtrfsVolume implements SnapshotVolume {
     /** What btrfs scrub says when it found what it could not mend. */
     private static final int UNMENDED = 3;
@@ -60,7 +63,7 @@ final class BtrfsVolume implements SnapshotVolume {
         try {
             Files.createDirectories(root.resolve(FOLDER));
         } catch (IOException e) {
-            throw new HostException("cannot make " + root.resolve(FOLDER) + ": " + e.getMessage(), e);
+            throw new HostException("cannot create " + root.resolve(FOLDER) + ": " + e.getMessage(), e);
         }
         new SubvolumeTree(exec, root).snapshot(made, call);
         // it is there after a power cut, too
@@ -104,13 +107,13 @@ final class BtrfsVolume implements SnapshotVolume {
         try {
             if (!Files.isDirectory(folder)) {
                 throw new HostException(
-                        "destination " + folder + " is no folder here: mount or make it, on each appliance");
+                        "destination " + folder + " is not a directory on this appliance; mount or create it on each appliance");
             }
             if (folder.toRealPath().startsWith(root.toRealPath())) {
-                throw new HostException("destination " + folder + ": expected one outside of the volume");
+                throw new HostException("destination " + folder + ": expected a directory outside the volume");
             }
         } catch (IOException e) {
-            throw new HostException("cannot look at " + folder + ": " + e.getMessage(), e);
+            throw new HostException("cannot inspect " + folder + ": " + e.getMessage(), e);
         }
         sent(to, call);
     }
@@ -150,7 +153,7 @@ final class BtrfsVolume implements SnapshotVolume {
                     + output.err().strip()
                     + (removed.ok()
                             ? ""
-                            : "; if a part of it is there: btrfs subvolume delete " + to.text() + "/" + name));
+                            : "; if a partial copy remains there, run: btrfs subvolume delete " + to.text() + "/" + name));
         }
         exec.need(call, words(to, "btrfs", "filesystem", "sync", to.text()), "");
     }
@@ -164,7 +167,7 @@ final class BtrfsVolume implements SnapshotVolume {
     public String scrub(Call call) throws HostException {
         Exec.Output output = exec.run(call, "btrfs", "scrub", "start", "-B", "-R", root.toString());
         if (!output.ok() && output.exit() != UNMENDED) {
-            throw new HostException("btrfs scrub ended with " + output.exit() + ": "
+            throw new HostException("btrfs scrub exited with " + output.exit() + ": "
                     + (output.err().isBlank() ? output.out() : output.err()).strip());
         }
         long errors = 0;
@@ -176,10 +179,9 @@ final class BtrfsVolume implements SnapshotVolume {
         String bytes =
                 (count(output.out(), "data_bytes_scrubbed") + count(output.out(), "tree_bytes_scrubbed")) + " bytes";
         if (errors > mended || output.exit() == UNMENDED) {
-            throw new HostException(errors + " errors, " + mended + " mended, in " + bytes
-                    + ": which files have them says the kernel's log (dmesg), put those back from a copy");
+            throw new HostException(errors + " errors, " + mended + " repaired, in " + bytes + "; find the affected files in the kernel log (dmesg) and restore them from a backup");
         }
-        return bytes + " read, " + (errors == 0 ? "no error" : errors + " errors, all mended");
+        return bytes + " read, " + (errors == 0 ? "no errors" : errors + " errors, all repaired");
     }
 
     private static long count(String said, String kind) {
@@ -197,7 +199,7 @@ final class BtrfsVolume implements SnapshotVolume {
         Exec.Output output = exec.run(call, "btrfs", "scrub", "cancel", root.toString());
         if (!output.ok() && output.exit() != NOT_RUNNING) {
             throw new HostException(
-                    "cannot end the scrub of " + root + ": " + output.err().strip());
+                    "cannot cancel the scrub of " + root + ": " + output.err().strip());
         }
     }
 }

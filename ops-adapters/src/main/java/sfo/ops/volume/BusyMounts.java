@@ -10,7 +10,7 @@ import sfo.ops.api.HostException;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Volume;
 
-/** Finds what would keep a served volume from being unmounted. */
+/** Finds the processes and mounts that would prevent a served volume from being unmounted. */
 public final class BusyMounts {
     private BusyMounts() {}
 

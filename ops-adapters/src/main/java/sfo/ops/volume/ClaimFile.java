@@ -21,8 +21,9 @@ import sfo.protocol.json.Json;
 import sfo.protocol.model.Claim;
 
 /**
- * The claim on a mounted file system: JSON in {@code .sfo/claim}. A volume that is full has to change hands too, so that is written
- * in place. Where that takes room as well (btrfs) and there is none, the claim stands in a second name of the file.
+ * The claim on a mounted file system, stored as JSON in {@code .sfo/claim}. The file is written in place, because a
+ * full volume must be able to fail over too. If even that needs free space (btrfs) and there is none, the claim is
+ * stored in a second name of the file.
  */
 final class ClaimFile {
     private static final String FOLDER = ".sfo";
@@ -49,8 +50,8 @@ final class ClaimFile {
             return texts.stream().map(text -> Json.read(text, Claim.class)).max(Comparator.naturalOrder());
         } catch (IOException | UncheckedIOException e) {
             throw new HostException(
-                    file + " cannot be read, so who served this volume last is not known: " + e.getMessage()
-                            + "; look at it, and remove it if it is damaged",
+                    "cannot read " + file + ", so the appliance that last served this volume is unknown: " + e.getMessage()
+                            + "; inspect the file and remove it if it is damaged",
                     e);
         }
     }
@@ -73,7 +74,7 @@ final class ClaimFile {
                 Durable.delete(earlier.get());
             }
         } catch (IOException | UncheckedIOException e) {
-            throw new HostException("cannot write the claim onto " + point + ": " + e.getMessage(), e);
+            throw new HostException("cannot write the claim to " + point + ": " + e.getMessage(), e);
         }
     }
 

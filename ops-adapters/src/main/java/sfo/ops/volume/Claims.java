@@ -4,7 +4,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.StaleClaim;
 import sfo.protocol.model.Claim;
 
-/** The rule for claims on a volume: only the same or a higher one. */
+/** Enforces the rule that a volume accepts only the highest claim it has seen, or a higher one. */
 final class Claims {
     private Claims() {}
 
@@ -19,14 +19,13 @@ final class Claims {
         }
         if (claim.conflictsWith(seen)) {
             throw new StaleClaim(
-                    what + " has met claim " + seen.tag() + ", and claim " + claim.tag()
-                            + " is another one of the same generation; decide which is right: sfo resolve " + group,
+                    what + " has seen claim " + seen.tag() + ", and claim " + claim.tag()
+                            + " is a different claim of the same generation; to choose between them, run: sfo resolve " + group,
                     seen.generation());
         }
         if (claim.compareTo(seen) < 0) {
             throw new StaleClaim(
-                    what + " has met claim " + seen.tag() + ", which is higher than " + claim.tag()
-                            + ": refused; see who holds the group: sfo status " + group,
+                    what + " has seen claim " + seen.tag() + ", so the lower claim " + claim.tag() + " is refused; to find the active appliance, run: sfo status " + group,
                     seen.generation());
         }
     }

@@ -16,7 +16,10 @@ import sfo.ops.exec.Exec;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Target;
 
-/** The core daemon's words: node {@code vol} over the backing, one NBD export of it, bitmaps, the way to the other side. */
+/**
+ * Command-line arguments and QMP commands for the core daemon: the node {@code vol} on the backing storage, its NBD
+ * export, the bitmaps and the connection to the replica.
+ */
 final class Core {
     static final String NODE = "vol";
     static final String REMOTE = "remote";
@@ -37,7 +40,7 @@ final class Core {
     static final long FOREVER_SECONDS = 31_536_000;
 
     private static final String WITHOUT_TLS =
-            "it speaks no TLS, and this side nothing else; its agent is an older one: install the same version on both";
+            "the peer runs an older agent without TLS, which this appliance requires; install the same version on both appliances";
 
     private static final Duration POLL = Duration.ofMillis(2);
 

@@ -9,9 +9,10 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 
 /**
- * The agent's keys, for its storage daemons: by them both sides of a mirror know one another, and nobody else reads along.
+ * The agent's TLS keys as used by its storage daemons, to authenticate both ends of a mirror and to encrypt its
+ * traffic.
  *
- * @param folder where a daemon finds them, as links with the names that QEMU looks for
+ * @param folder the directory in which a daemon finds the keys, as links with the names that QEMU expects
  */
 record DaemonKeys(Settings.Tls files, Path folder) {
     private static final String OBJECT = "keys";
@@ -78,8 +79,8 @@ record DaemonKeys(Settings.Tls files, Path folder) {
                         link.getValue().toString());
             }
             throw new HostException(
-                    "this appliance's keys do not serve its mirrors: " + why
-                            + "; make a matching set with: sfo agent keys --out FOLDER APPLIANCE…",
+                    "this appliance's keys cannot be used for mirroring: " + why
+                            + "; to create a matching set, run: sfo agent keys --out FOLDER APPLIANCE…",
                     e);
         }
         return OBJECT;

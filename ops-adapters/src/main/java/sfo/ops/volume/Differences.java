@@ -11,8 +11,9 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 
 /**
- * What a replica lacks that has some of the volume, when nothing recorded says which: a primary that failed, a copy that was
- * cut off. Each side reads its own disk, and only checksums travel. What is written meanwhile is a bitmap's to remember.
+ * Finds the ranges in which a partly filled replica differs when no record of them exists, such as after a failed
+ * primary or an interrupted copy. Each appliance reads its own disk, and only checksums are sent. A bitmap tracks the
+ * writes made in the meantime.
  */
 record Differences(Backing here, Mirror.OtherSide there) {
     /** Pieces at once: who is told to stop waits for no more. */
@@ -58,7 +59,7 @@ record Differences(Backing here, Mirror.OtherSide there) {
         List<Long> mine = here.sums(first, AT_ONCE, call);
         List<Long> theirs = answer(asked, stopped);
         if (mine.size() != theirs.size()) {
-            throw new HostException("the other side is not as large");
+            throw new HostException("the primary and the replica differ in size");
         }
         List<Range> differ = new ArrayList<>();
         for (int i = 0; i < mine.size(); i++) {
@@ -73,7 +74,7 @@ record Differences(Backing here, Mirror.OtherSide there) {
     private static List<Long> answer(FutureTask<List<Long>> asked, BooleanSupplier stopped) throws HostException {
         while (true) {
             if (stopped.getAsBoolean()) {
-                throw new HostException("ended while both sides were compared");
+                throw new HostException("the comparison with the replica was stopped");
             }
             try {
                 return asked.get(50, TimeUnit.MILLISECONDS);
@@ -86,7 +87,7 @@ record Differences(Backing here, Mirror.OtherSide there) {
                 throw new HostException(String.valueOf(e.getMessage()), e);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new HostException("the agent is ending", e);
+                throw new HostException("the agent is shutting down", e);
             }
         }
     }

@@ -35,8 +35,9 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource;
 
 /**
- * Mirrors that DRBD keeps: the kernel copies, and remembers what each side has; this asks it, connects a resource only to
- * the primary that holds the claim, and never decides which side of two that differ is right.
+ * The mirror for volumes on DRBD. The kernel replicates the data and tracks the state of each replica. This class
+ * queries that state and connects a resource only to the primary that holds the claim. It never chooses between two
+ * diverged replicas.
  */
 public final class DrbdMirror implements Mirror, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DrbdMirror.class);
@@ -78,7 +79,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         try {
             RecordFile.all(data).forEach(file -> side(file.group, file.volume));
         } catch (HostException e) {
-            LOG.warn("no volume on DRBD that is recorded here is looked at: {}", e.getMessage());
+            LOG.warn("Cannot monitor the DRBD volumes of this appliance: {}", e.getMessage());
         }
         ticking = watcher.scheduleWithFixedDelay(this::tick, 0, 1, TimeUnit.SECONDS);
     }
@@ -90,7 +91,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
             try {
                 events = exec.follow(List.of("drbdsetup", "events2"), this::hear);
             } catch (HostException e) {
-                LOG.debug("DRBD tells nothing: {}", e.getMessage());
+                LOG.debug("Cannot read the DRBD status: {}", e.getMessage());
             }
         }
         sides.forEach((name, side) -> look(name, side, record -> !listens));
@@ -181,7 +182,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 listeners.forEach(listener -> listener.accept(names[0], names[1]));
             }
         } catch (HostException | RuntimeException e) {
-            LOG.debug("{} cannot be looked at: {}", name, e.getMessage());
+            LOG.debug("Cannot inspect {}: {}", name, e.getMessage());
         }
     }
 
@@ -308,7 +309,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
             if (side.file.record().isPresent()
                     && side.status(volume, call).filter(DrbdStatus::isPrimary).isPresent()) {
                 throw new HostException("volume " + volume.name() + " of group " + group
-                        + " is primary here: release it first (sfo group destroy " + group + ")");
+                        + " is primary on this appliance; release it first (sfo group destroy " + group + ")");
             }
             side.file.forget(); // the resource is not ours to remove
             side.disk.forget();
@@ -322,8 +323,8 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
             DrbdStatus now = side.up(volume, call);
             MirrorRecord record = side.file.need();
             if (now.isPrimary()) {
-                throw new HostException("volume " + volume.name() + " is primary here under claim "
-                        + record.claim().tag() + ": it takes no writes of another primary; release it first");
+                throw new HostException("volume " + volume.name() + " is primary on this appliance under claim "
+                        + record.claim().tag() + " and cannot accept writes from another primary; release it first");
             }
             Claims.refuseStale(record, claim);
             if (!now.isConnected() && !now.isInconsistent()) {
@@ -372,7 +373,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 .map(DrbdStatus::bytes)
                 .filter(size -> size > 0)
                 .orElseThrow(() -> new HostException("DRBD resource " + DrbdSide.resource(volume)
-                        + " tells no size: drbdadm up " + DrbdSide.resource(volume)));
+                        + " reports no size; run: drbdadm up " + DrbdSide.resource(volume)));
         Volume whole = new Volume(
                 volume.name(),
                 bytes,
@@ -430,7 +431,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
             Claims.refuseStale(record, claim);
             DrbdStatus now = side.up(volume, call);
             if (!now.isPrimary()) {
-                throw new HostException("volume " + volume.name() + " is not primary here: nothing to mirror from");
+                throw new HostException("volume " + volume.name() + " is not primary on this appliance, so it cannot be mirrored from here");
             }
             if (!now.isConnected() && !equal) {
                 other.begins();

@@ -15,7 +15,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.PrimaryVolume;
 
-/** Makes a DRBD resource primary, apart from a former primary that is dead or may return. */
+/** Promotes a DRBD resource to primary, isolated from a former primary that is down or may return. */
 final class DrbdPrimary implements Adapter<PrimaryVolume> {
     private final DrbdMirror mirror;
 
@@ -72,8 +72,7 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
             DrbdStatus now = side.up(resource.volume(), call);
             if (now.disk().equals("Inconsistent") && !now.isPrimary()) {
                 throw new HostException("volume " + resource.volume().name()
-                        + " is inconsistent: a resynchronisation was under way and is not complete; never to be promoted."
-                        + " Bring its primary back first");
+                        + " is inconsistent: a resync did not finish, so this replica cannot be promoted. Bring the primary back online first");
             }
             if (!now.isPrimary()) {
                 side.disk.requireSame(resource.volume(), call);
@@ -99,7 +98,7 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
             if (side.status(resource.volume(), call)
                     .filter(DrbdStatus::isPrimary)
                     .isEmpty()) {
-                throw new HostException("drbdadm said nothing against it, and DRBD resource "
+                throw new HostException("drbdadm succeeded, but DRBD resource "
                         + DrbdSide.resource(resource.volume()) + " is not primary");
             }
         }

@@ -13,7 +13,10 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.Volume;
 
-/** One volume on DRBD here: its record, and the commands of its resource. Everything is called with its monitor held. */
+/**
+ * One DRBD volume on this appliance: its record and the commands for its resource. Call all methods with this object's
+ * monitor held.
+ */
 final class DrbdSide {
     private final Exec exec;
     final RecordFile file;
@@ -127,7 +130,7 @@ final class DrbdSide {
             now = status(volume, call);
         }
         return now.orElseThrow(() -> new HostException(
-                "DRBD resource " + resource(volume) + " does not come up: drbdadm up " + resource(volume)));
+                "DRBD resource " + resource(volume) + " failed to come up; run: drbdadm up " + resource(volume)));
     }
 
     /** What is here is to be overwritten as a whole. A resource that is up, and has no peer, refuses to hear that. */

@@ -5,7 +5,10 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 
-/** DRBD's states in the words of mirrors, each that needs a hand with the command that mends it. Nothing is resolved here. */
+/**
+ * Translates DRBD states into mirror states. A state that needs an administrator includes the command that repairs it;
+ * this class repairs nothing.
+ */
 final class DrbdStates {
     private DrbdStates() {}
 
@@ -19,8 +22,8 @@ final class DrbdStates {
         boolean primary = now.filter(DrbdStatus::isPrimary).isPresent();
         if (record.role() == Role.PRIMARY && !primary) {
             Sync ended = alone || record.sync() != Sync.REPLICATING ? Sync.SOLO : Sync.LOST;
-            String how = ended == Sync.SOLO ? "alone" : "replicating";
-            return record.state(Role.IDLE, ended, 0, "was primary, and " + how + ", when it ended");
+            String how = ended == Sync.SOLO ? "standalone" : "replicating";
+            return record.state(Role.IDLE, ended, 0, "was primary (" + how + ") when it stopped");
         }
         if (now.isEmpty()) {
             return record.state(record.role(), lost(record), 0, "DRBD resource " + resource + " is not up");
@@ -37,15 +40,15 @@ final class DrbdStates {
     static Optional<String> unfit(String resource, DrbdStatus now, boolean ours, boolean alone) {
         String why = "";
         if (now.isPrimary() && !ours) {
-            why = " is primary here already; release it first: umount it, then drbdadm secondary " + resource;
+            why = " is already primary on this appliance; unmount it, then run: drbdadm secondary " + resource;
         } else if (now.disk().equals("Inconsistent") && now.peerDisk().equals("Inconsistent")) {
-            why = " has no side with good data yet; on the one that is right: drbdadm primary --force " + resource
+            why = " is Inconsistent on both appliances; on the appliance with the correct data, run: drbdadm primary --force " + resource
                     + ", then drbdadm secondary " + resource;
         } else if (alone) {
             why =
-                    " has writes here that its other side lacks, and is not connected; run on both appliances: drbdadm adjust "
-                            + resource + "; if both sides have some, drbdadm connect --discard-my-data " + resource
-                            + " gives up those of the side where it is typed";
+                    " is disconnected and has local writes that the peer does not have; run on both appliances: drbdadm adjust "
+                            + resource + "; after a split brain, run drbdadm connect --discard-my-data " + resource
+                            + " on the appliance whose writes you want to discard";
         }
         return why.isEmpty() ? Optional.empty() : Optional.of("DRBD resource " + resource + why);
     }
@@ -56,7 +59,7 @@ final class DrbdStates {
                     Role.PRIMARY,
                     Sync.FAILED,
                     0,
-                    "DRBD resource " + resource + " was made primary by another hand; to end that: drbdadm secondary "
+                    "DRBD resource " + resource + " was promoted outside the agent; to demote it, run: drbdadm secondary "
                             + resource);
         }
         if (!now.disk().equals("UpToDate")) {
@@ -84,11 +87,11 @@ final class DrbdStates {
                         now.outOfSync(),
                         now.isConnected()
                                 ? "DRBD: " + now.replication()
-                                : "a resynchronisation was cut off, and goes on when its primary is back: drbdadm connect "
+                                : "the resync was interrupted and resumes when the primary is back; to reconnect, run: drbdadm connect "
                                         + resource);
             }
             case "Outdated" -> {
-                return record.state(Role.SECONDARY, Sync.OUTDATED, 0, "DRBD: Outdated, its primary went on without it");
+                return record.state(Role.SECONDARY, Sync.OUTDATED, 0, "DRBD: Outdated, the primary continued without this replica");
             }
             default -> {
                 return record.state(record.role(), Sync.FAILED, 0, disk(now, resource));
@@ -110,14 +113,13 @@ final class DrbdStates {
     }
 
     private static String disk(DrbdStatus now, String resource) {
-        return "the disk of DRBD resource " + resource + " is " + now.disk() + "; mend it, then: drbdadm attach "
+        return "the disk of DRBD resource " + resource + " is " + now.disk() + "; repair the disk, then run: drbdadm attach "
                 + resource;
     }
 
     /** DRBD goes by itself to StandAlone for no other reason than these. */
     private static String dropped(String resource) {
-        return "DRBD dropped the connection: both sides have writes of their own (split brain), or their settings differ (dmesg"
-                + " tells); to give up what one side has, there: drbdadm connect --discard-my-data " + resource
-                + ", then on the other: drbdadm connect " + resource;
+        return "DRBD dropped the connection: the replicas have diverged (split brain) or their settings differ (see dmesg); on the appliance whose writes you want to discard, run: drbdadm connect --discard-my-data " + resource
+                + ", then on the other appliance: drbdadm connect " + resource;
     }
 }

@@ -10,13 +10,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What the kernel says of a DRBD resource that has one volume, and of its replica, in DRBD's own words. Source:
- * {@code drbdsetup events2 --now --statistics}, which kernels 8.4 and 9 answer alike ({@code status --json} is of 9 alone).
+ * The kernel's status of a single-volume DRBD resource and its replica, in DRBD's terms. It is read from
+ * {@code drbdsetup events2 --now --statistics}, whose output is the same in DRBD 8.4 and 9 ({@code status --json}
+ * exists only in 9).
  *
  * @param connection {@code Connected}, {@code Connecting}, {@code StandAlone}, …
  * @param replication {@code Off}, {@code Established}, {@code SyncSource}, {@code SyncTarget}, …
- * @param outOfSync bytes that the sides are known to differ in
- * @param bytes of its device
+ * @param outOfSync the number of bytes known to be out of sync
+ * @param bytes the size of the device
  * @param quorum false only if DRBD 9 reports that quorum is lost
  */
 record DrbdStatus(

@@ -19,7 +19,7 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.MountedVolume;
 
-/** Mounts a primary volume, and keeps the claim on it: a volume that has met a higher claim is never served. */
+/** Mounts a primary volume and stores the claim on it. A volume that has seen a higher claim is never served. */
 public final class FileSystemMount implements Adapter<MountedVolume> {
     private final Exec exec;
     private final BiFunction<String, Volume, Path> disks;
@@ -86,8 +86,8 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
             mount = Optional.empty();
         }
         if (mount.isPresent() && !isOf(mount.get(), disk)) {
-            throw new HostException(point + " is taken: " + mount.get().source() + " is mounted there; expected volume "
-                    + resource.volume().name() + " or nothing: umount " + point);
+            throw new HostException(point + " is in use: " + mount.get().source() + " is mounted there; expected volume "
+                    + resource.volume().name() + " or nothing; run: umount " + point);
         }
         if (mount.isEmpty()) {
             MadeFolders.make(point);
@@ -147,7 +147,7 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
                     ? Files.isSameFile(mount.point(), disk)
                     : mount.file().equals(Optional.of(disk.toString()));
         } catch (IOException e) {
-            throw new HostException("cannot look at " + mount.point() + ": " + e.getMessage(), e);
+            throw new HostException("cannot inspect " + mount.point() + ": " + e.getMessage(), e);
         }
     }
 
@@ -158,11 +158,10 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
                     && Files.getAttribute(disk, "unix:dev")
                             .equals(Files.getAttribute(disk.resolveSibling(""), "unix:dev"))) {
                 throw new HostException(
-                        disk + " is a mere folder; expected the subvolume or dataset of the volume, which"
-                                + " is not mounted there: zfs list, findmnt " + disk);
+                        disk + " is a plain directory; expected the volume's subvolume or dataset to be mounted there; see: zfs list, findmnt " + disk);
             }
         } catch (IOException e) {
-            throw new HostException("cannot look at " + disk + ": " + e.getMessage(), e);
+            throw new HostException("cannot inspect " + disk + ": " + e.getMessage(), e);
         }
     }
 

@@ -13,7 +13,7 @@ import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.Volume;
 
-/** Makes a file system with the folders that every volume has. */
+/** Creates a file system with the standard directories of a volume. */
 final class FileSystems {
     /** What blkid says when it finds nothing. */
     private static final int NOTHING_FOUND = 2;
@@ -43,7 +43,7 @@ final class FileSystems {
                     case EXT4 -> List.of("mkfs.ext4", "-q", "-E", "nodiscard");
                     case XFS -> List.of("mkfs.xfs", "-q", "-K");
                     case BTRFS -> List.of("mkfs.btrfs", "-q", "-K");
-                    case ZFS -> throw new IllegalArgumentException("a pool is made by Pools");
+                    case ZFS -> throw new IllegalArgumentException("a ZFS pool is not created with mkfs");
                 });
         argv.add(disk.toString());
         exec.need(call, argv, "");
@@ -58,7 +58,7 @@ final class FileSystems {
             }
             Files.delete(point);
         } catch (IOException e) {
-            throw new HostException("cannot make the folders of " + disk + ": " + e.getMessage(), e);
+            throw new HostException("cannot create the directories of " + disk + ": " + e.getMessage(), e);
         }
     }
 

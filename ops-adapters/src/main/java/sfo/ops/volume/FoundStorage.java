@@ -28,8 +28,8 @@ import sfo.protocol.control.Views.StorageView;
 import sfo.protocol.model.Volume;
 
 /**
- * What this host's disks have that travels with a group, or could. Each kind is looked at by itself, and nothing is touched: a tool
- * that hangs, or is missing, hides no other kind.
+ * Discovers the storage on this host that fails over with a group, or could. Each kind of storage is inspected
+ * separately and read-only, so a hung or missing tool does not hide the other kinds.
  */
 public final class FoundStorage {
     private static final Logger LOG = LoggerFactory.getLogger(FoundStorage.class);
@@ -75,7 +75,7 @@ public final class FoundStorage {
                         .completeOnTimeout(
                                 unknown(
                                         kind,
-                                        "no answer in time; to see what hangs: ps ax | grep " + kind.replace(":", "")),
+                                        "timed out; to find the hung process, run: ps ax | grep " + kind.replace(":", "")),
                                 call.left().toMillis(),
                                 TimeUnit.MILLISECONDS))
                 .toList();
@@ -113,7 +113,7 @@ public final class FoundStorage {
     private List<String> lines(Call call, String owner, String... words) throws HostException {
         Exec.Output output = run(call, owner, words);
         if (!output.ok()) {
-            throw new HostException(String.join(" ", words) + " ended with " + output.exit() + ": " + output.err());
+            throw new HostException(String.join(" ", words) + " exited with " + output.exit() + ": " + output.err());
         }
         return output.out().lines().toList();
     }
@@ -148,17 +148,17 @@ public final class FoundStorage {
         Matcher device = DEVICE.matcher(events);
         if (now.isEmpty() || !device.find()) {
             return new FoundView(
-                    Volume.DRBD + name, 0, "", "down", "it is not up, and tells no size: drbdadm up " + name);
+                    Volume.DRBD + name, 0, "", "down", "the resource is down, so its size is unknown; run: drbdadm up " + name);
         }
         String type = mounted.getOrDefault("/dev/drbd" + device.group(1), "");
         long bytes = 1024 * Long.parseLong(device.group(2));
         String against = device.find()
-                ? "it has several volumes; expected a resource of one"
+                ? "the resource has several volumes; expected exactly one"
                 : now.get().isPrimary()
-                        ? "it is in use here: unmount it, then drbdadm secondary " + name
+                        ? "the resource is in use on this appliance; unmount it, then run: drbdadm secondary " + name
                         : now.get().isEqual()
                                 ? ""
-                                : "its two sides are not equal, or not connected: drbdadm adjust " + name;
+                                : "the replicas are out of sync or disconnected; run: drbdadm adjust " + name;
         return new FoundView(
                 Volume.DRBD + name,
                 bytes,
@@ -183,7 +183,7 @@ public final class FoundStorage {
             Map<Object, Path> paths =
                     new LinkedHashMap<>(); // by the number of its device: it may be mounted at several places
             for (String line : lines(call, "btrfs-progs", "btrfs", "subvolume", "list", point)) {
-                call.check("looking at subvolumes");
+                call.check("listing subvolumes");
                 Matcher subvolume = SUBVOLUME.matcher(line);
                 for (Mounts.Mount mount : subvolume.matches() ? pool : List.<Mounts.Mount>of()) {
                     place(mount, subvolume.group(1), paths);
@@ -211,7 +211,7 @@ public final class FoundStorage {
                     paths.putIfAbsent(Files.getAttribute(path, "unix:dev"), path);
                 }
             } catch (IOException e) {
-                LOG.debug("{} went away as it was looked at: {}", path, e.getMessage());
+                LOG.debug("{} disappeared during inspection: {}", path, e.getMessage());
             }
         }
     }
@@ -229,7 +229,7 @@ public final class FoundStorage {
                         (long) (Double.parseDouble(size.group(1)) * unit),
                         "zfs",
                         fields[2].toLowerCase(Locale.ROOT),
-                        "a pool stays; what can travel is a new dataset of it: sfo cdp create GROUP/NAME --zfs "
+                        "a local pool cannot fail over, but a new dataset in it can; run: sfo cdp create GROUP/NAME --zfs "
                                 + fields[0] + "/NAME"));
             } else if (!line.equals("no pools available")) {
                 throw new HostException("zpool list printed \"" + line + "\"; expected a name, a size and a health");

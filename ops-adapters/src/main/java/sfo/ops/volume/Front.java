@@ -16,9 +16,9 @@ import sfo.protocol.json.Json;
 import sfo.protocol.model.Volume;
 
 /**
- * What a primary volume is to the rest of its host: a device of the kernel's own NBD client or, where there is none, a file
- * by FUSE, of a second storage daemon. Both send their requests to the core daemon's socket, and wait for one that is
- * started anew. Whichever it began with it goes on with.
+ * Presents a primary volume to its host: as a device of the kernel's NBD client or, if that is unavailable, as a file
+ * that a second storage daemon exports through FUSE. Both send their requests to the core daemon's socket and wait
+ * while that daemon restarts. A volume keeps the method it started with.
  */
 final class Front {
     private static final Logger LOG = LoggerFactory.getLogger(Front.class);
@@ -81,7 +81,7 @@ final class Front {
                 Files.createFile(file());
             }
         } catch (IOException e) {
-            throw new HostException("cannot make " + file() + ": " + e.getMessage(), e);
+            throw new HostException("cannot create " + file() + ": " + e.getMessage(), e);
         }
         daemon.start(arguments(), call);
     }
@@ -100,7 +100,7 @@ final class Front {
             devices.connect(socket(), Core.NODE, call);
             return true;
         } catch (HostException e) {
-            LOG.warn("{} is served by FUSE, which is slower: {}", folder, e.getMessage());
+            LOG.warn("{} is served through FUSE, which is slower: {}", folder, e.getMessage());
             forget(call);
             return false;
         }

@@ -9,7 +9,10 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Streaming;
 
-/** A moment in which all that a volume's file system has is on its disk, and nothing is written to it; one at a time. */
+/**
+ * Freezes a volume's file system briefly, so that all its data is on disk and nothing is written. Only one freeze runs
+ * at a time.
+ */
 final class Frozen {
     private static final String LONGEST_SECONDS = "4";
 
@@ -44,7 +47,7 @@ final class Frozen {
             if (!freeze.ok()) {
                 throw new HostException("cannot freeze " + point + ": "
                         + freeze.err().strip()
-                        + (refused ? "; somebody else has it frozen; to end that: fsfreeze --unfreeze " + point : ""));
+                        + (refused ? "; another process has frozen it; to thaw it, run: fsfreeze --unfreeze " + point : ""));
             }
             return work.run();
         } finally {

@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.OptionalInt;
 
-/** Commands of a kernel's module by generic netlink. Source: linux/netlink.h and linux/genetlink.h. */
+/** Sends commands to a kernel module over generic netlink. See linux/netlink.h and linux/genetlink.h. */
 final class GenericNetlink {
     private static final short ERROR = 2;
     private static final short REQUEST_AND_ACKNOWLEDGE = 1 | 4;
@@ -27,7 +27,7 @@ final class GenericNetlink {
         final int errno;
 
         Refused(int errno) {
-            super("the kernel refuses it: errno " + errno);
+            super("the kernel rejected the request: errno " + errno);
             this.errno = errno;
         }
     }

@@ -18,9 +18,9 @@ import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 
 /**
- * The mirror's own snapshots, for file systems that take none: files {@code GROUP.VOLUME@NAME} that can be mounted, on the appliance that
- * took them. A clone where the backing's file system makes those; else a sparse copy, of the instant at which it begins,
- * while clients go on.
+ * Snapshots taken by the mirror, for file systems that have none. Each is a mountable file {@code GROUP.VOLUME@NAME} on
+ * the appliance that took it. It is a clone if the file system of the backing file supports clones. Otherwise it is a
+ * sparse copy of the volume as of the start of the copy, made while clients keep writing.
  */
 record Images(Exec exec, Side side, Backing backing, Path folder) implements Snapshots {
     private Path file(String name) {
@@ -63,7 +63,7 @@ record Images(Exec exec, Side side, Backing backing, Path folder) implements Sna
             Files.move(unfinished, file(name));
             Durable.sync(folder);
         } catch (IOException e) {
-            throw new HostException("cannot make " + file(name) + ": " + e, e);
+            throw new HostException("cannot create " + file(name) + ": " + e, e);
         } finally {
             endTaking(name::equals, Call.within(Duration.ofSeconds(30)));
         }
@@ -96,9 +96,9 @@ record Images(Exec exec, Side side, Backing backing, Path folder) implements Sna
         long bytes = backing.volume().bytes();
         long free = Files.getFileStore(folder).getUsableSpace();
         if (free < bytes + Kept.ROOM_LEFT) {
-            throw new HostException("no room for a snapshot of volume " + side.name + ": " + (free >> 20)
+            throw new HostException("not enough space for a snapshot of volume " + side.name + ": " + (free >> 20)
                     + " MiB are free in " + folder + ", and " + ((bytes + Kept.ROOM_LEFT) >> 20)
-                    + " MiB are needed; make room, or keep fewer");
+                    + " MiB are needed; free up space or keep fewer snapshots");
         }
     }
 

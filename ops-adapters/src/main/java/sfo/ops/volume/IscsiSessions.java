@@ -20,8 +20,8 @@ import sfo.ops.exec.Exec.Output;
 import sfo.ops.exec.Tools;
 
 /**
- * Sessions to iSCSI targets, by open-iscsi, for as long as a disk of theirs is looked at or served. Such disks are known by
- * the names that udev gives them, which say portal, target and LUN. A session that the host has by itself is left as it is.
+ * Keeps open-iscsi sessions to iSCSI targets while one of their LUNs is inspected or served. LUNs are identified by
+ * their udev names, which contain the portal, target and LUN. Sessions that the host opened itself are left unchanged.
  */
 final class IscsiSessions {
     private static final Pattern LUN = Pattern.compile("ip-(.+:\\d+)-iscsi-(.+)-lun-\\d+");
@@ -68,7 +68,7 @@ final class IscsiSessions {
             // before it begins: whoever ends it must know
             Durable.write(session.resolve(lun.group()), new byte[0]);
         } catch (IOException e) {
-            throw new HostException("cannot write below " + session + ": " + e.getMessage(), e);
+            throw new HostException("cannot write in " + session + ": " + e.getMessage(), e);
         }
         if (Files.exists(disk)) {
             return;
@@ -83,7 +83,7 @@ final class IscsiSessions {
         while (!Files.exists(disk)) {
             if (call.left().isZero()) {
                 throw new HostException(disk + " did not appear, though this host is logged in to " + lun.group(2)
-                        + "; see which disks it has there: iscsiadm -m session -P 3");
+                        + "; to list the target's LUNs, run: iscsiadm -m session -P 3");
             }
             LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
         }
@@ -124,7 +124,7 @@ final class IscsiSessions {
         try {
             Durable.delete(session.resolve(lun.group()));
         } catch (IOException e) {
-            throw new HostException("cannot remove what is in " + session + ": " + e.getMessage(), e);
+            throw new HostException("cannot remove the contents of " + session + ": " + e.getMessage(), e);
         }
     }
 
@@ -136,7 +136,7 @@ final class IscsiSessions {
         Output said = exec.run(call, argv, "");
         if (!said.ok() && said.exit() != fine) {
             throw new HostException(
-                    String.join(" ", argv) + " ended with " + said.exit() + ": " + (said.out() + said.err()).strip());
+                    String.join(" ", argv) + " exited with " + said.exit() + ": " + (said.out() + said.err()).strip());
         }
         return said;
     }

@@ -9,7 +9,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.protocol.model.Volume;
 
-/** What the core daemon does in the background: the mirror, and copies of what a bitmap remembers. */
+/** The background jobs of the core daemon: the mirror job, and copies of the ranges marked in a bitmap. */
 final class Jobs {
     private static final String JOB = "mirror";
     private static final Duration POLL = Duration.ofMillis(2);
@@ -101,7 +101,7 @@ final class Jobs {
     void endMirror(Call call) throws HostException {
         Optional<String> error = end(JOB, false, call);
         if (error.isPresent()) {
-            throw new HostException("the mirror broke off before its last write was delivered: " + error.get());
+            throw new HostException("the mirror failed before its last write was delivered: " + error.get());
         }
     }
 
@@ -159,7 +159,7 @@ final class Jobs {
                 cancel(id, force, call);
                 asked = true;
             }
-            call.check("ending job " + id);
+            call.check("stopping job " + id);
             LockSupport.parkNanos(POLL.toNanos());
         }
     }
@@ -215,18 +215,18 @@ final class Jobs {
                         "auto-dismiss",
                         false));
         while (true) {
-            JsonNode job = job(id, call).orElseThrow(() -> new HostException("the copy to the secondary was ended"));
+            JsonNode job = job(id, call).orElseThrow(() -> new HostException("the copy to the replica was cancelled"));
             if (job.path("status").asText().equals("concluded")) {
                 dismiss(id, call);
                 if (job.has("error")) {
-                    throw new HostException("the copy to the secondary broke off: "
+                    throw new HostException("the copy to the replica failed: "
                             + job.path("error").asText());
                 }
                 return;
             }
             if (call.left().isZero()) {
                 end(id, true, Call.within(Duration.ofSeconds(5)));
-                throw new HostException("time ran out while copying to the secondary");
+                throw new HostException("timed out while copying to the replica");
             }
             LockSupport.parkNanos(POLL.toNanos());
         }

@@ -20,9 +20,9 @@ import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 
 /**
- * What a side wrote while it was alone, kept as {@code VOLUME.kept-CLAIM} before another primary overwrites it, until
- * someone removes it: a clone where the file system makes those, otherwise a sparse copy, made by a thread while callers
- * come and ask.
+ * A split-brain copy: the data of a volume that was written while standalone, saved as {@code VOLUME.kept-CLAIM} before
+ * another primary overwrites it. It stays until an administrator removes it. It is a clone if the file system supports
+ * clones; otherwise a background thread makes a sparse copy while callers poll.
  */
 final class Kept {
     private static final int PIECE = 4 << 20;
@@ -61,7 +61,7 @@ final class Kept {
                 kept.thread.start();
             }
         } catch (IOException e) {
-            throw new HostException("cannot keep " + backing.path() + " in " + folder + ": " + e.getMessage(), e);
+            throw new HostException("cannot save a split-brain copy of " + backing.path() + " in " + folder + ": " + e.getMessage(), e);
         }
         return kept;
     }
@@ -105,14 +105,14 @@ final class Kept {
             throw new HostException(progress.get());
         } else if (!failure.isEmpty()) {
             throw new HostException(
-                    "what volume " + of.volume().name() + " has alone cannot be kept in " + file + ": " + failure);
+                    "cannot save the split-brain copy of volume " + of.volume().name() + " to " + file + ": " + failure);
         }
     }
 
     /** While the copy is made, how far it is, for people: it changes as it grows. */
     Optional<String> progress() {
         return thread.isAlive()
-                ? Optional.of("what volume " + of.volume().name() + " has alone is copied to " + file + " first: "
+                ? Optional.of("saving the split-brain copy of volume " + of.volume().name() + " to " + file + " first: "
                         + (copied >> 20) + " of " + (backing.volume().bytes() >> 20) + " MiB")
                 : Optional.empty();
     }
@@ -157,9 +157,9 @@ final class Kept {
         Files.deleteIfExists(unfinished());
         long free = Files.getFileStore(folder).getUsableSpace();
         if (free < needed + ROOM_LEFT) {
-            throw new HostException("what volume " + of.volume().name() + " has alone cannot be kept in " + file + ": "
+            throw new HostException("cannot save the split-brain copy of volume " + of.volume().name() + " to " + file + ": "
                     + (free >> 20) + " MiB are free there, and " + ((needed + ROOM_LEFT) >> 20)
-                    + " MiB are needed; make room in " + folder);
+                    + " MiB are needed; free up space in " + folder);
         }
     }
 
@@ -172,7 +172,7 @@ final class Kept {
         try {
             copy();
             if (stopped) {
-                throw new IOException("it was stopped");
+                throw new IOException("the copy was stopped");
             }
             finish();
         } catch (IOException e) {
@@ -214,7 +214,7 @@ final class Kept {
         while (into.hasRemaining()) {
             int read = from.read(into, at);
             if (read < 0) {
-                throw new IOException("it ends at " + at + " bytes");
+                throw new IOException("unexpected end of file at " + at + " bytes");
             }
             at += read;
         }

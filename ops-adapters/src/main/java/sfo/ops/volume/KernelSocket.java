@@ -10,7 +10,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** A socket whose number is known, as the kernel wants it that is to go on with it. The JDK's sockets tell none. */
+/**
+ * A socket with a known file descriptor, which the kernel needs in order to take over the connection. JDK sockets do
+ * not expose theirs.
+ */
 final class KernelSocket implements AutoCloseable {
     private static final int AF_UNIX = 1;
     private static final int AF_NETLINK = 16;
@@ -65,7 +68,7 @@ final class KernelSocket implements AutoCloseable {
             return socket;
         } catch (LastErrorException e) {
             socket.close();
-            throw new IOException("nobody listens at " + path + ": " + e.getMessage(), e);
+            throw new IOException("cannot connect to " + path + ": " + e.getMessage(), e);
         }
     }
 
@@ -84,7 +87,7 @@ final class KernelSocket implements AutoCloseable {
         try {
             C.setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, time.array(), time.capacity());
         } catch (LastErrorException e) {
-            throw new IOException("cannot bound the silence of a socket: " + e.getMessage(), e);
+            throw new IOException("cannot set the socket timeout: " + e.getMessage(), e);
         }
     }
 
@@ -100,7 +103,7 @@ final class KernelSocket implements AutoCloseable {
     ByteBuffer receive(int bytes) throws IOException {
         ByteBuffer all = received(bytes, MSG_WAITALL);
         if (all.remaining() < bytes) {
-            throw new IOException("it ended after " + all.remaining() + " of " + bytes + " bytes");
+            throw new IOException("the connection closed after " + all.remaining() + " of " + bytes + " bytes");
         }
         return all;
     }
@@ -116,7 +119,7 @@ final class KernelSocket implements AutoCloseable {
             int length = C.recv(fd, buffer, new NativeLong(most), flags).intValue();
             return ByteBuffer.wrap(buffer, 0, length);
         } catch (LastErrorException e) {
-            throw new IOException("no answer: " + e.getMessage(), e);
+            throw new IOException("no response: " + e.getMessage(), e);
         }
     }
 

@@ -6,7 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import sfo.ops.api.HostException;
 
-/** The folders that are made for a mount, and taken away after it. */
+/** The directories that are created for a mount and removed after unmounting. */
 final class MadeFolders {
     private MadeFolders() {}
 
@@ -14,7 +14,7 @@ final class MadeFolders {
         try {
             Files.createDirectories(point);
         } catch (IOException e) {
-            throw new HostException("cannot make " + point + ": " + e.getMessage(), e);
+            throw new HostException("cannot create " + point + ": " + e.getMessage(), e);
         }
     }
 

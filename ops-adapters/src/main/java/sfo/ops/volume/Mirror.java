@@ -14,9 +14,10 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource;
 
 /**
- * A volume's side of a mirror on this appliance, beyond what steps do: the secondary's export, the resync, the states.
- * What a state depends on is recorded on disk (fsync) before it takes effect, so that neither a crash of the agent nor of
- * the appliance makes a replica look better than it is. Methods block, are idempotent, and end within the call's deadline.
+ * This appliance's end of a volume's mirror, for operations outside plan steps: the replica's export, the resync and
+ * the state. Everything that a state depends on is written to disk (fsync) before it takes effect, so a crash of the
+ * agent or the appliance never makes a replica appear more up to date than it is. Methods block, are idempotent and
+ * return within the call's deadline.
  */
 public interface Mirror {
     /** The step adapters that make a volume primary, and mirrored in a hand-over. */
@@ -38,7 +39,7 @@ public interface Mirror {
     /** The state as a failover would find it: a disk that is elsewhere is reached for that. */
     default Found reach(String group, Volume volume, Call call) throws HostException {
         return new Found(
-                state(group, volume, call), volume.shared().map(disk -> "nothing here reserves disks for one host"));
+                state(group, volume, call), volume.shared().map(disk -> "this appliance does not support disk reservations"));
     }
 
     /**
@@ -128,7 +129,7 @@ public interface Mirror {
 
         /** {@link Mirror#sums} of its disk; everything is copied to one that does not tell. */
         default List<Long> sums(long first, int count) throws HostException {
-            throw new HostException("the other side does not tell what is on its disk");
+            throw new HostException("the replica does not provide checksums of its disk");
         }
     }
 

@@ -18,7 +18,10 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
-/** One mirror for all volumes: each is kept by DRBD, by snapshots, or is on a disk that all reach, where it says so; else by our own. */
+/**
+ * Dispatches each call to the volume's kind of mirror: DRBD, snapshots or a shared disk if the volume specifies one,
+ * otherwise the built-in mirror.
+ */
 public final class MirrorKinds implements Mirror {
     private final QemuMirror own;
     private final DrbdMirror drbd;

@@ -14,17 +14,19 @@ import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 
 /**
- * What an appliance remembers of one volume, on disk before it takes effect. Append-only JSON.
+ * The state that an appliance stores for one volume, written to disk before it takes effect. The JSON format is
+ * append-only.
  *
- * @param volume as the last call gave it: what a restarted agent needs to watch it
- * @param claim under which it has its role
- * @param seen the highest claim ever met; a lower one is refused
- * @param session of the export that is, or last was, between the two sides; empty if none was
- * @param base secondary: the session whose break left this content, so that a primary that remembers what it wrote since
- *     can send just that; "?" if it is not known, empty if there is none
- * @param target primary: where it mirrors to, or did; secondary: what it offers to a primary that has not begun
- * @param prior what was before this side was promoted, for the way back
- * @param boot identity of the boot in which it became this, and whose clock told {@code since}
+ * @param volume the definition from the last call, which a restarted agent needs to monitor the volume
+ * @param claim the claim under which the volume has its role
+ * @param seen the highest claim ever seen; a lower one is refused
+ * @param session the session of the current or last export between primary and replica; empty if there was none
+ * @param base on a replica, the session whose interruption left this content, so that a primary that tracked its later
+ *     writes can send only those; "?" if unknown, empty if there is none
+ * @param target on a primary, the current or last mirror target; on a replica, the target offered to a primary that has
+ *     not started mirroring
+ * @param prior the state before this replica was promoted, for undoing the promotion
+ * @param boot the ID of the boot in which this state was entered, and whose clock gave {@code since}
  */
 record MirrorRecord(
         int version,
@@ -123,7 +125,7 @@ record MirrorRecord(
             String start = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1)[19];
             return Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip() + "/" + start;
         } catch (IOException e) {
-            throw new IllegalStateException("cannot read the boot's identity from /proc", e);
+            throw new IllegalStateException("cannot read the boot ID from /proc", e);
         }
     }
 

@@ -16,11 +16,11 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.MirroredVolume;
 
 /**
- * Has a primary volume mirrored to a target of equal content, in a hand-over.
+ * Starts mirroring a primary volume to a target with identical content, during a switchover.
  *
- * @param now where a volume is replicated to, if it is
- * @param byItself whether the kernel connects both sides, in its own time, and keeps them so: the side that handed the
- *     volume over is the one that gets it back
+ * @param now the target that a volume is currently replicated to, if any
+ * @param byItself whether the kernel connects primary and replica asynchronously and keeps them connected, so that the
+ *     former primary becomes the replica
  */
 record MirroredAdapter(Mirror mirror, Now now, Supplier<List<Lack>> needs, boolean byItself)
         implements Adapter<MirroredVolume> {
@@ -69,7 +69,7 @@ record MirroredAdapter(Mirror mirror, Now now, Supplier<List<Lack>> needs, boole
             call.check("starting " + what);
             if (!byItself
                     && mirror.state(resource.group(), resource.volume(), call).sync() == Sync.SOLO) {
-                throw new HostException(what + " broke off as it began");
+                throw new HostException(what + " failed immediately after starting");
             }
             LockSupport.parkNanos(POLL.toNanos());
         }

@@ -12,7 +12,7 @@ import sfo.ops.autoservice.Snapshots;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 
-/** Mounted file systems, for auto-services: what they do by themselves, where they are btrfs or ZFS. */
+/** Gives auto-services access to mounted file systems, including the native features of btrfs and ZFS. */
 public final class MountedVolumes implements Place {
     private final Exec exec;
     private final Zfs zfs;

@@ -22,7 +22,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.Volume;
 
-/** Mounts of a volume's file or device: what is mounted where, made and undone. */
+/** Lists, creates and removes the mounts of a volume's file or device. */
 final class Mounts {
     static final Duration BUSY_RETRY = Duration.ofSeconds(3);
 
@@ -106,8 +106,8 @@ final class Mounts {
                     point.toString());
         }
         if (at(point).isEmpty()) {
-            throw new HostException("mount ended well, and nothing is mounted at " + point
-                    + "; where systemd took it away again it says why: journalctl _PID=1");
+            throw new HostException("mount succeeded, but nothing is mounted at " + point
+                    + "; if systemd unmounted it, the reason is in its log: journalctl _PID=1");
         }
     }
 
@@ -131,7 +131,7 @@ final class Mounts {
             Exec.Output output = exec.run(call, "umount", point.toString());
             List<Mount> left = stack(point);
             if (output.ok() && left.size() == there.size()) {
-                throw new HostException("umount ended well, and " + point + " is still mounted; see: findmnt " + point);
+                throw new HostException("umount succeeded, but " + point + " is still mounted; see: findmnt " + point);
             } else if (output.ok()) {
                 freed(exec, top, call);
             } else if (System.nanoTime() > patience || call.left().isZero()) {
@@ -158,7 +158,7 @@ final class Mounts {
                 asked = true;
             }
             if (waited > BUSY_RETRY.toNanos()) {
-                throw new HostException("loop device " + source + " stays in use after its unmount"
+                throw new HostException("loop device " + source + " is still in use after unmounting"
                         + mountedElsewhere(source).orElse("; see: losetup -l"));
             }
             LockSupport.parkNanos(Duration.ofMillis(2).toNanos());
@@ -188,8 +188,8 @@ final class Mounts {
     static String holders(Path point) throws HostException {
         SortedSet<String> found = users(point);
         return found.isEmpty()
-                ? "; no process of this host holds it: another mount namespace may"
-                : "; held by " + String.join(", ", found) + ": end them, then try again";
+                ? "; no process on this host is using it, but it may be in use in another mount namespace"
+                : "; in use by " + String.join(", ", found) + "; stop or unmount these, then try again";
     }
 
     private static SortedSet<String> users(Path point) throws HostException {
@@ -213,7 +213,7 @@ final class Mounts {
                 }
             }
         } catch (IOException e) {
-            found.add("(not all processes could be looked at: " + e.getMessage() + ")");
+            found.add("(not all processes could be inspected: " + e.getMessage() + ")");
         }
         return found;
     }
@@ -228,12 +228,12 @@ final class Mounts {
                 }
             }
         } catch (IOException e) {
-            return Optional.of("; not all processes could be looked at: " + e.getMessage());
+            return Optional.of("; not all processes could be inspected: " + e.getMessage());
         }
         return found.isEmpty()
                 ? Optional.empty()
                 : Optional.of(": still mounted in the mount namespace of " + String.join(", ", found.values())
-                        + "; end it, then try again. What starts after mount --make-rshared / keeps no such copy");
+                        + "; stop each listed process, then try again. Processes started after mount --make-rshared / do not keep such a copy of the mount");
     }
 
     private static String name(Path process) {

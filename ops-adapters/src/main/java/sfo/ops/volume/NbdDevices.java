@@ -17,9 +17,10 @@ import sfo.ops.exec.Native;
 import sfo.ops.volume.GenericNetlink.Attributes;
 
 /**
- * The kernel's own NBD client: /dev/nbdN whose requests go to a Unix socket, with no process between. Asked by netlink, not
- * by nbd-client, which can neither leave the choice of a free device to the kernel, nor name what is behind one, nor give a
- * device that waits a new connection. Source: linux/nbd-netlink.h and, for the first words, NBD's doc/proto.md.
+ * The kernel's NBD client: /dev/nbdN devices that send their requests directly to a Unix socket, with no process in
+ * between. It is controlled through netlink, because nbd-client cannot let the kernel choose a free device, name a
+ * device's backend, or give a waiting device a new connection. See linux/nbd-netlink.h and, for the handshake, NBD's
+ * doc/proto.md.
  */
 final class NbdDevices {
     /** How long requests wait for a core daemon that is started anew, before they fail. */
@@ -77,7 +78,7 @@ final class NbdDevices {
         try {
             return GenericNetlink.family("nbd");
         } catch (IOException e) {
-            throw new HostException("cannot ask the kernel for NBD: " + e.getMessage(), e);
+            throw new HostException("cannot query the kernel for NBD support: " + e.getMessage(), e);
         }
     }
 
@@ -122,7 +123,7 @@ final class NbdDevices {
 
     /** A free device becomes that of the socket; one that has lost its server goes on where it was. */
     void connect(Path socket, String export, Call call) throws HostException {
-        call.check("greeting the storage daemon behind " + socket);
+        call.check("connecting to the storage daemon at " + socket);
         try (KernelSocket client = KernelSocket.unix(socket)) {
             client.patience(call.left());
             Export offered = hello(client, export);
@@ -164,7 +165,7 @@ final class NbdDevices {
         try {
             Path device = of(socket)
                     .orElseThrow(
-                            () -> new IOException("it does not tell what is behind a device; Linux 5.14 and later do"));
+                            () -> new IOException("the kernel does not report the backend of an NBD device; Linux 5.14 or later is required"));
             Native.isUsed(device); // a container may lack its node, or the right to open it
             Path limit = blocks.resolve(String.valueOf(device.getFileName())).resolve("queue/io_timeout");
             Files.writeString(limit, String.valueOf(RESEND.toMillis()));
@@ -177,7 +178,7 @@ final class NbdDevices {
     private static OptionalInt ask(int command, Attributes told) throws IOException, HostException {
         OptionalInt family = family();
         if (family.isEmpty()) {
-            throw new IOException("the module nbd is not loaded");
+            throw new IOException("the nbd kernel module is not loaded");
         }
         return GenericNetlink.command(family.getAsInt(), command, told, INDEX);
     }
@@ -190,7 +191,7 @@ final class NbdDevices {
     static Export hello(KernelSocket server, String export) throws IOException {
         ByteBuffer greeting = server.receive(18);
         if (greeting.getLong() != 0x4e42444d41474943L || greeting.getLong() != 0x49484156454f5054L) {
-            throw new IOException("it is no NBD server");
+            throw new IOException("the peer is not an NBD server");
         }
         byte[] name = export.getBytes(StandardCharsets.UTF_8);
         ByteBuffer answer = ByteBuffer.allocate(20 + name.length);
@@ -219,7 +220,7 @@ final class NbdDevices {
         try {
             return Native.isUsed(device);
         } catch (IOException e) {
-            throw new HostException("cannot look who uses " + device + ": " + e.getMessage(), e);
+            throw new HostException("cannot determine what is using " + device + ": " + e.getMessage(), e);
         }
     }
 
@@ -231,7 +232,7 @@ final class NbdDevices {
         long patience = System.nanoTime() + Mounts.BUSY_RETRY.toNanos();
         while (!free.holds()) {
             if (System.nanoTime() > patience) {
-                throw new HostException(device + " stays in use"
+                throw new HostException(device + " is still in use"
                         + Mounts.mountedElsewhere(device.toString()).orElse("; see: lsblk " + device));
             }
             LockSupport.parkNanos(POLL.toNanos());

@@ -18,8 +18,9 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Target;
 
 /**
- * Keeps the replicas of a group of one instant. What a client writes to one volume may speak of what it wrote to another
- * before, as a database's tables do of its log: a replica that went on where another one ended would know of what that never had.
+ * Keeps a group's replicas crash-consistent with each other. A write to one volume may depend on an earlier write to
+ * another, as a database's tables depend on its log. If one replica continued after another had stopped, it would refer
+ * to data that the other never received.
  */
 final class OneInstant {
     private static final Logger LOG = LoggerFactory.getLogger(OneInstant.class);
@@ -67,7 +68,7 @@ final class OneInstant {
             return true;
         } catch (HostException e) {
             LOG.warn(
-                    "the others of its group cannot go on alone with {}/{}: {}",
+                    "Cannot stop replication of the group's other volumes together with {}/{}: {}",
                     alone.group,
                     alone.name,
                     e.getMessage());
@@ -99,7 +100,7 @@ final class OneInstant {
         try {
             nft("add table " + table + "\ndelete table " + table + "\n");
         } catch (HostException e) {
-            LOG.warn("whether the link of {}/{} is cut is not known: {}", side.group, side.name, e.getMessage());
+            LOG.warn("Cannot determine whether the mirror link of {}/{} is blocked: {}", side.group, side.name, e.getMessage());
         }
     }
 
@@ -129,9 +130,9 @@ final class OneInstant {
             while (!ask(other, side -> isBack(side, end.get(), asked, call))) {
                 if (System.nanoTime() - now > HEARD.toNanos()) {
                     waiting.put(replica, new Waiting(since, System.nanoTime()));
-                    throw new HostException("volume " + replica.name + " waits up to " + WAITS.toSeconds()
+                    throw new HostException("volume " + replica.name + " is waiting up to " + WAITS.toSeconds()
                             + " s for volume " + other.name
-                            + ", whose primary does not reach it: their replicas are of one instant");
+                            + ", whose primary has not reconnected; a group's replicas must stay crash-consistent with each other");
                 }
                 LockSupport.parkNanos(POLL.toNanos());
             }

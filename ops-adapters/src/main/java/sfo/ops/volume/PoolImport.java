@@ -23,8 +23,9 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.ImportedPool;
 
 /**
- * Imports the pool of a primary volume, which is its only device, and keeps the claim on it: a pool that has
- * met a higher claim is never served. The claim is a property, which is durable once it is set: zfs-fuse forgets renamed files.
+ * Imports the ZFS pool whose only device is a primary volume, and stores the claim on it. A pool that has seen a higher
+ * claim is never served. The claim is stored as a property, which is durable once set, because zfs-fuse can lose file
+ * renames.
  */
 public final class PoolImport implements Adapter<ImportedPool> {
     static final String CLAIM = "sfo:claim";
@@ -122,8 +123,7 @@ public final class PoolImport implements Adapter<ImportedPool> {
         Path point = Path.of(resource.mountPoint());
         List<Zfs.Pool> pools = zfs.pools(call);
         String guid = guid(resource, call)
-                .orElseThrow(() -> new HostException("no ZFS pool is on " + disk(resource)
-                        + ", says zdb -l; expected pool " + name + ", which sfo cdp create makes"));
+                .orElseThrow(() -> new HostException("zdb -l found no ZFS pool on " + disk(resource) + "; expected pool " + name + ", which is created with the volume (sfo cdp create)"));
         Optional<Zfs.Pool> ours = ours(pools, Optional.of(guid), resource);
         if (ours.isPresent() && !isPlaced(ours.get(), resource)) {
             zfs.export(ours.get().name(), point, call); // imported by hand, with another name or below another folder
@@ -156,10 +156,9 @@ public final class PoolImport implements Adapter<ImportedPool> {
             } catch (HostException e) {
                 throw new HostException(
                         "pool " + pool.name()
-                                + " waits for its device, which failed and is back, and does not take it: "
+                                + " is suspended after a device failure and cannot resume, although the device is back: "
                                 + e.getMessage()
-                                + "; what was acknowledged is on the device. Where its ZFS is zfs-fuse,"
-                                + " end that daemon and start it again: service zfs-fuse restart",
+                                + "; all acknowledged writes are on the device. With zfs-fuse, restart the daemon: service zfs-fuse restart",
                         e);
             }
         }
@@ -173,7 +172,7 @@ public final class PoolImport implements Adapter<ImportedPool> {
         } catch (UncheckedIOException e) {
             throw new HostException(
                     "property " + CLAIM + " of pool " + name + " is \"" + text
-                            + "\", so who served it last is not known; look at it, and take it away if it is damaged: zfs inherit "
+                            + "\", so the appliance that last served the pool is unknown; if the value is damaged, remove it: zfs inherit "
                             + CLAIM + " " + name,
                     e);
         }
@@ -204,7 +203,7 @@ public final class PoolImport implements Adapter<ImportedPool> {
                 removeEmpty(Path.of(each.mountPoint()));
                 call.progress()
                         .accept("dataset " + each.name() + " is left unmounted: its mountpoint, " + each.mountPoint()
-                                + ", is not below " + point + "; zfs inherit mountpoint " + each.name());
+                                + ", is not below " + point + "; run: zfs inherit mountpoint " + each.name());
             } else if (below
                     && !each.mounted()
                     && (each.canMount() || each.name().equals(name))) {
@@ -212,9 +211,7 @@ public final class PoolImport implements Adapter<ImportedPool> {
             }
         }
         if (!isMountedHere(name, point)) {
-            throw new HostException("pool " + name + " is imported, but this agent sees nothing of it at " + point
-                    + ", or only read-only; if its ZFS is zfs-fuse, that runs in another mount namespace than the agent:"
-                    + " start both from the same one");
+            throw new HostException("pool " + name + " is imported, but is missing or read-only at " + point + " for this agent; with zfs-fuse, start zfs-fuse and the agent in the same mount namespace");
         }
     }
 

@@ -12,7 +12,7 @@ import sfo.ops.autoservice.SnapshotVolume;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.Destination;
 
-/** A dataset of an imported ZFS pool with all that are below it, or the pool with all of them. */
+/** A dataset of an imported ZFS pool with its descendants, or a whole pool with all its datasets. */
 final class PoolVolume implements SnapshotVolume {
     /** zfs-fuse has no command that waits for a scrub. */
     private static final Duration LOOK = Duration.ofSeconds(1);
@@ -107,12 +107,11 @@ final class PoolVolume implements SnapshotVolume {
             return;
         }
         if (to.text().startsWith(pool + "/")) {
-            throw new HostException("destination " + to.text() + ": expected a dataset of another pool than " + pool);
+            throw new HostException("destination " + to.text() + ": expected a dataset outside pool " + pool);
         }
         String above = to.text().substring(0, to.text().lastIndexOf('/'));
         if (!zfs.isThere(above, call)) {
-            throw new HostException("destination " + to.text() + ": there is no dataset " + above
-                    + " here to put it into: zfs create -p " + above + ", on each appliance");
+            throw new HostException("destination " + to.text() + ": parent dataset " + above + " does not exist; on each appliance, run: zfs create -p " + above);
         }
     }
 
@@ -158,7 +157,7 @@ final class PoolVolume implements SnapshotVolume {
         }
         if (!scrub.clean()) {
             throw new HostException(
-                    scrub.text() + ": zpool status -v " + pool + " names the files, put those back from a copy");
+                    scrub.text() + "; list the affected files with zpool status -v " + pool + " and restore them from a backup");
         }
         return scrub.text();
     }

@@ -13,7 +13,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 
-/** What the primary's side does about its mirror; called with the side's lock held. */
+/** The mirror operations on the primary. Call with the {@link Side} locked. */
 final class Primary {
     private Primary() {}
 
@@ -30,7 +30,7 @@ final class Primary {
         side.examine(call);
         MirrorRecord record = side.needRecord();
         if (record.role() != Role.PRIMARY || !side.coreDaemon.running()) {
-            throw new HostException("volume " + volume.name() + " is not primary here: nothing to mirror from");
+            throw new HostException("volume " + volume.name() + " is not primary on this appliance, so it cannot be mirrored from here");
         }
         Claims.refuseStale(record, claim);
         boolean same = record.target().equals(Optional.of(target));
@@ -38,13 +38,13 @@ final class Primary {
             return;
         }
         if (record.sync() == Sync.BLOCKED) {
-            throw new HostException("writes to volume " + volume.name() + " wait for "
-                    + record.target().map(Target::host).orElse("its secondary")
-                    + ": it mirrors to nobody else until they are delivered (policy BLOCK)");
+            throw new HostException("writes to volume " + volume.name() + " are waiting for "
+                    + record.target().map(Target::host).orElse("the replica")
+                    + "; the volume cannot be mirrored to another replica until they are delivered (policy BLOCK)");
         }
         if (same && volume.onLinkLoss() == Volume.LinkLoss.BLOCK) {
-            throw new HostException("volume " + volume.name() + " went on alone since " + record.since() + ", and "
-                    + target.host() + " offers the export of before: close that target, then open it anew");
+            throw new HostException("volume " + volume.name() + " has been standalone since " + record.since() + ", and "
+                    + target.host() + " still offers the previous export; close that target, then reopen it");
         }
         if (!equal) {
             refuseAnotherStall(mirror, side, target, call);
@@ -137,9 +137,9 @@ final class Primary {
             return;
         }
         if (record.sync() == Sync.BLOCKED) {
-            throw new HostException("writes to volume " + side.name + " wait for "
-                    + record.target().map(Target::host).orElse("its secondary")
-                    + " and cannot be delivered: mend the link first, or accept their loss");
+            throw new HostException("writes to volume " + side.name + " are waiting for "
+                    + record.target().map(Target::host).orElse("the replica")
+                    + " and cannot be delivered: repair the link first, or accept the loss of these writes");
         }
         boolean inOrder = record.sync() == Sync.REPLICATING;
         side.stopResync(call);

@@ -20,7 +20,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.PrimaryVolume;
 
-/** Makes a volume primary: writers cut, the record written, the volume there as a file. */
+/** Promotes a volume to primary: disconnects other writers, writes the record and exposes the volume as a file. */
 final class PrimaryAdapter implements Adapter<PrimaryVolume> {
     private final QemuMirror mirror;
 
@@ -103,8 +103,7 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
             }
             if (record.role() != Role.PRIMARY && record.sync() == Sync.INCONSISTENT) {
                 throw new HostException("volume " + side.name
-                        + " is inconsistent: a resynchronisation was under way and is " + "not complete since "
-                        + record.since() + "; never to be promoted. Bring its primary back first");
+                        + " is inconsistent: a resync has been incomplete since " + record.since() + ", so this replica cannot be promoted. Bring the primary back online first");
             }
             if (record.role() != Role.PRIMARY) {
                 Secondary.stopExport(side, call); // cuts whoever wrote until now

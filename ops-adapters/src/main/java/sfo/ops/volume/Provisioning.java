@@ -8,7 +8,10 @@ import sfo.ops.api.HostException;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 
-/** Gives one volume of the built-in mirror its backing and record on this appliance. Call with the side locked. */
+/**
+ * Creates the backing storage and the record of one volume of the built-in mirror on this appliance. Call with the
+ * {@link Side} locked.
+ */
 final class Provisioning {
     private final QemuMirror mirror;
     private final Side side;
@@ -34,7 +37,7 @@ final class Provisioning {
             return;
         }
         if (side.front.running()) {
-            throw new HostException("volume " + side.name + " is in use here, so its backing cannot be replaced");
+            throw new HostException("volume " + side.name + " is in use on this appliance, so its backing storage cannot be replaced");
         }
         backing.check();
         needNoOtherVolume();
@@ -53,7 +56,7 @@ final class Provisioning {
             try {
                 if (Files.exists(used) && Files.exists(backing.path()) && Files.isSameFile(used, backing.path())) {
                     throw new HostException(
-                            backing.path() + " is the backing of volume " + other.group + "/" + other.volume);
+                            backing.path() + " is the backing storage of volume " + other.group + "/" + other.volume);
                 }
             } catch (IOException e) {
                 throw new HostException(

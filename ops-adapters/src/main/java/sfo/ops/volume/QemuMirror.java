@@ -27,8 +27,9 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource;
 
 /**
- * The mirror on qemu-storage-daemon: no root file system, nothing in the agent. Per volume a core daemon (backing, export,
- * mirror job, memory of what changed) and, on the primary, a {@link Front}.
+ * The built-in mirror, based on qemu-storage-daemon. It needs no root file system, and nothing of it runs inside the
+ * agent. Each volume has a core daemon (backing storage, export, mirror job, change tracking) and, on the primary, a
+ * {@link Front}.
  */
 public final class QemuMirror implements Mirror, AutoCloseable {
     static final Duration TICK = Duration.ofSeconds(1);
@@ -155,7 +156,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
             if (kept.isEmpty()) {
                 return state;
             }
-            found = "former content is kept in "
+            found = "split-brain copy saved in "
                     + String.join(", ", kept.stream().map(Path::toString).toList());
         } catch (HostException e) {
             found = String.valueOf(e.getMessage());
@@ -232,7 +233,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         with(group, volume.name(), side -> {
             if (side.needRecord().role() != Role.PRIMARY || !side.front.running()) {
                 throw new HostException(
-                        "volume " + volume.name() + " is not primary here: make it primary, then format it");
+                        "volume " + volume.name() + " is not primary on this appliance; only a primary volume can be formatted");
             }
             Path point = side.folder().resolve("format");
             if (volume.fileSystem() == Volume.FileSystem.ZFS) {
@@ -253,7 +254,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
             }
             if (record.get().role() == Role.PRIMARY && (side.coreDaemon.running() || side.front.running())) {
                 throw new HostException("volume " + volume.name() + " of group " + group
-                        + " is primary here: release it first (sfo group destroy " + group + ")");
+                        + " is primary on this appliance; release it first (sfo group destroy " + group + ")");
             }
             BackingGuard guard = guard(side, volume);
             boolean ours = guard.fault(call).isEmpty();
@@ -361,8 +362,8 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     void startCore(Side side, Volume volume, Call call) throws HostException {
         if (side.folder().resolve("front.qmp").toString().length() > LONGEST_SOCKET) {
             throw new HostException(
-                    "the path of " + side.folder() + " is too long for a socket in it; expected at most "
-                            + (LONGEST_SOCKET - 10) + " characters: choose a shorter run folder");
+                    "the path of " + side.folder() + " is too long to contain a Unix socket; expected at most "
+                            + (LONGEST_SOCKET - 10) + " characters: choose a shorter run directory");
         }
         side.coreDaemon.start(backing(side.group, volume).arguments(), call);
     }

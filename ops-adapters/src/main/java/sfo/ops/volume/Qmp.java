@@ -24,8 +24,8 @@ import sfo.ops.api.HostException;
 import sfo.protocol.json.Json;
 
 /**
- * The one connection to a QEMU daemon's monitor: the monitor serves one client at a time, and another one waits. Commands
- * may be sent by several threads at once; events go to the listener on the connection's own thread.
+ * The single connection to a QEMU daemon's monitor, which serves one client at a time and makes others wait. Several
+ * threads may send commands concurrently. Events are passed to the listener on the connection's own thread.
  */
 final class Qmp implements AutoCloseable {
     /** A command that the daemon refused: its own words. */
@@ -63,7 +63,7 @@ final class Qmp implements AutoCloseable {
                 throw e;
             }
         } catch (IOException e) {
-            throw new HostException("no storage daemon answers at " + socket + ": " + e.getMessage(), e);
+            throw new HostException("the storage daemon at " + socket + " is not responding: " + e.getMessage(), e);
         }
         Qmp qmp = new Qmp(socket, channel, events);
         Thread reader = new Thread(qmp::read, "qmp " + socket);
@@ -97,7 +97,7 @@ final class Qmp implements AutoCloseable {
             }
             return answer.path("return");
         } catch (IOException e) {
-            throw new HostException("the storage daemon at " + socket + " is gone: " + e.getMessage(), e);
+            throw new HostException("lost the connection to the storage daemon at " + socket + ": " + e.getMessage(), e);
         } finally {
             waiting.remove(id);
         }
@@ -120,9 +120,9 @@ final class Qmp implements AutoCloseable {
         try {
             return reply.get(call.left().toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
-            throw new HostException("time ran out while the storage daemon at " + socket + " did " + what, e);
+            throw new HostException("timed out waiting for the storage daemon at " + socket + " during " + what, e);
         } catch (ExecutionException e) {
-            throw new HostException("the storage daemon at " + socket + " ended during " + what, e);
+            throw new HostException("the storage daemon at " + socket + " exited during " + what, e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new HostException("interrupted during " + what, e);

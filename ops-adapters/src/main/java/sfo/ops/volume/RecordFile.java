@@ -16,7 +16,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
 import sfo.protocol.json.Json;
 
-/** The record of one volume on disk, for any thread; and beside it when the link to its other side was last seen alive. */
+/** The on-disk record of one volume and, next to it, the time when its mirror link was last seen alive. Thread-safe. */
 final class RecordFile {
     final String group;
     final String volume;
@@ -59,8 +59,8 @@ final class RecordFile {
                 record = Json.read(Files.readString(file), MirrorRecord.class);
             } catch (IOException | UncheckedIOException e) {
                 throw new HostException(
-                        "the record of volume " + volume + ", " + file + ", cannot be read: " + e.getMessage()
-                                + "; move it away and resynchronise the volume from its other side",
+                        "cannot read the record of volume " + volume + ", " + file + ": " + e.getMessage()
+                                + "; move the file away and resync the volume from the other appliance",
                         e);
             }
         }

@@ -18,9 +18,9 @@ import sfo.ops.exec.Streaming;
 import sfo.protocol.model.Reason;
 
 /**
- * What a volume that is replicated by snapshots is on one appliance: there it can be written to only while that is, or was last,
- * the primary. A snapshot of it has the same name on both sides if, and only if, both have all of it: until then its name ends
- * with {@code .unfinished}. The later one has the higher number.
+ * The local storage of a volume that is replicated by snapshots. It is writable only while this appliance is, or last
+ * was, the primary. A snapshot has the same name on both appliances if and only if both have all of it; until then its
+ * name ends with {@code .unfinished}. Later snapshots have higher numbers.
  */
 abstract class Replicated {
     static final String UNFINISHED = ".unfinished";
@@ -199,7 +199,7 @@ abstract class Replicated {
     static String unfinished(String name) throws HostException {
         if (!NAME.matcher(name).matches()) {
             throw new HostException(
-                    "\"" + name + "\" is no name of a snapshot: expected one such as 00000012-5ac3f1e0");
+                    "\"" + name + "\" is not a valid snapshot name: expected a name such as 00000012-5ac3f1e0");
         }
         return name + UNFINISHED;
     }
@@ -223,10 +223,10 @@ abstract class Replicated {
     void backTo(String name, Call call) throws HostException {
         List<String> all = snapshots(call);
         if (!all.contains(name)) {
-            throw new HostException("there is no snapshot " + name + " here to go back to, only " + all);
+            throw new HostException("cannot roll back to snapshot " + name + ": it does not exist on this appliance, which has " + all);
         }
         List<String> later = all.subList(all.indexOf(name) + 1, all.size());
-        LOG.warn("{} goes back to snapshot {}: its primary does not have {}", path(), name, later);
+        LOG.warn("Rolling {} back to snapshot {}: the primary does not have {}", path(), name, later);
         for (String each : later) {
             delete(each, call);
         }
@@ -249,7 +249,7 @@ abstract class Replicated {
                 delete(name, call);
             }
         } catch (HostException e) {
-            LOG.info("an old snapshot of {} stays: {}", path(), e.getMessage());
+            LOG.info("Cannot delete an old snapshot of {}: {}", path(), e.getMessage());
         }
     }
 }

@@ -5,8 +5,9 @@ import java.util.zip.CRC32;
 import sfo.protocol.model.Claim;
 
 /**
- * The key by which a claim reserves the disk of a volume, the same each time: 24 bits of whose disk it is, 24 of the claim's
- * generation, 16 of its appliance and id. So whoever finds it knows whether it is one of this volume, and which is higher.
+ * The deterministic key with which a claim reserves a volume's disk: 24 bits for the volume, 24 for the claim's
+ * generation and 16 for its appliance and ID. Any host can therefore tell whether a key belongs to this volume, and
+ * which of two keys is higher.
  */
 record ReservationKey(long value) {
     private static final int GENERATION = 16;
@@ -39,7 +40,7 @@ record ReservationKey(long value) {
 
     /** For people. */
     String words() {
-        return (generation() == 0 ? "a claim that was given up" : "claim " + generation()) + " (key " + this + ")";
+        return (generation() == 0 ? "a released claim" : "claim " + generation()) + " (key " + this + ")";
     }
 
     /** As {@code sg_persist} takes it. */

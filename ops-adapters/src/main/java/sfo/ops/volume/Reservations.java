@@ -18,8 +18,9 @@ import sfo.ops.exec.Exec.Output;
 import sfo.ops.exec.Tools;
 
 /**
- * Persistent reservations (SCSI-3) of disks that several hosts reach: the disk itself refuses the writes of every host that
- * is not registered, whatever that believes. So a claim takes a disk from a lower one without a word of its holder.
+ * SCSI-3 persistent reservations on shared disks. The disk itself rejects writes from every unregistered host, whatever
+ * state that host assumes. A higher claim can therefore take over a disk without the cooperation of the appliance that
+ * has the lower one.
  */
 final class Reservations {
     /** Write exclusive, registrants only: others may read, as their kernels do, and whoever looks at a replica. */
@@ -74,18 +75,18 @@ final class Reservations {
         String name = String.valueOf(device.getFileName());
         if (name.startsWith("dm-")) {
             return Optional.of(
-                    "the disk is made of others by device-mapper, and each of them would need a reservation");
+                    "the disk is a device-mapper device, and each underlying disk would need its own reservation");
         }
         if (Files.exists(blocks.resolve(name).resolve("partition"))) {
-            return Optional.of("it is a partition, and a reservation would keep others from the whole disk");
+            return Optional.of("the device is a partition, and a reservation would lock other hosts out of the whole disk");
         }
         if (Exec.find(tool).isEmpty()) {
             return Optional.of(
-                    "this host lacks the command " + tool + ", which reserves disks: apt-get install sg3-utils");
+                    "the command " + tool + ", which reserves disks, is missing: apt-get install sg3-utils");
         }
         Output said = run(device, call, "--in", "--readonly", "--report-capabilities");
         if (NOT_OFFERED.contains(said.exit())) {
-            return Optional.of("the disk has no persistent reservations (SCSI-3)");
+            return Optional.of("the disk does not support persistent reservations (SCSI-3)");
         }
         Matcher outlives = OUTLIVES_POWER.matcher(need(device, said));
         if (!outlives.find()) {
@@ -93,7 +94,7 @@ final class Reservations {
         }
         return outlives.group(1).equals("1")
                 ? Optional.empty()
-                : Optional.of("the disk forgets reservations when it loses its power");
+                : Optional.of("the disk does not keep reservations across a power loss");
     }
 
     /**
@@ -118,8 +119,7 @@ final class Reservations {
         for (ReservationKey key : keys) {
             if (!key.isOfSameVolume(like)) {
                 throw new HostException(
-                        device + " is reserved by key " + key + ", which is none of this volume's: another"
-                                + " host or group uses it. If that is over: " + clearing(device));
+                        device + " is reserved by key " + key + ", which does not belong to this volume: another host or group uses the disk. If it is no longer in use, run: " + clearing(device));
             }
         }
         return keys;
@@ -149,7 +149,7 @@ final class Reservations {
     Optional<String> takenFrom(Path device, List<ReservationKey> own, Call call) throws HostException {
         return holder(device, call)
                 .filter(holder -> !own.contains(holder))
-                .map(holder -> device + " is reserved by " + holder.words() + ": it takes no writes of this host");
+                .map(holder -> device + " is reserved by " + holder.words() + " and rejects writes from this host");
     }
 
     /**
@@ -168,7 +168,7 @@ final class Reservations {
             Optional<String> taken = takenFrom(device, own, call);
             if (taken.isPresent()) {
                 throw new HostException(taken.get()
-                        + "; what it has mounted is older than the disk, and has to be released first: sfo status");
+                        + "; the file system mounted here is stale and must be released first; run: sfo status");
             }
         }
         try {
@@ -210,7 +210,7 @@ final class Reservations {
         for (ReservationKey other : known) {
             if (other.generation() >= key.generation() && !other.equals(key) && !own.contains(other)) {
                 throw new HostException(device + " is reserved by " + other.words() + ", which is not lower than "
-                        + key.words() + ": refused; see who holds the group: sfo status. If nobody has it mounted: "
+                        + key.words() + ", so the reservation is refused; to find the active appliance, run: sfo status. If no host has the disk mounted, run: "
                         + clearing(device));
             }
         }
@@ -273,15 +273,15 @@ final class Reservations {
 
     private static String need(Path device, Output said) throws HostException {
         if (!said.ok()) {
-            throw new HostException("the reservation of " + device + " is not known: " + TOOL + " ended with "
-                    + said.exit() + (said.exit() == CONFLICT ? " (another host has it)" : "") + ": "
+            throw new HostException("cannot determine the reservation of " + device + ": " + TOOL + " exited with "
+                    + said.exit() + (said.exit() == CONFLICT ? " (reserved by another host)" : "") + ": "
                     + (said.out() + said.err()).strip());
         }
         return said.out();
     }
 
     private static HostException garbage(Path device, String said) {
-        return new HostException("the reservation of " + device + " is not known: " + TOOL + " said \"" + said.strip()
-                + "\"; expected what version 1.46 of sg3-utils says");
+        return new HostException("cannot determine the reservation of " + device + ": " + TOOL + " printed \"" + said.strip()
+                + "\"; expected the output format of sg3-utils 1.46");
     }
 }

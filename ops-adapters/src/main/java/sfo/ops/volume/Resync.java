@@ -14,9 +14,9 @@ import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 
 /**
- * Sends the secondary only what was written since a session with it broke, while clients go on; the last bit with the
- * file system frozen for a moment. That nothing slipped through is verified by the bitmap, not assumed from the freeze;
- * where it cannot be, everything is copied.
+ * Sends the replica only the data written since its session was interrupted, while clients keep writing. The file
+ * system is frozen briefly for the last part. The bitmap, not the freeze, verifies that no write was missed; if that
+ * cannot be verified, the whole volume is copied.
  */
 final class Resync {
     private static final Logger LOG = LoggerFactory.getLogger(Resync.class);
@@ -69,7 +69,7 @@ final class Resync {
         stopped = true;
         while (thread.isAlive() && thread != Thread.currentThread()) {
             side.jobs.endJobs(call);
-            call.check("ending the resynchronisation of " + side.name);
+            call.check("stopping the resync of " + side.name);
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
         }
     }
@@ -114,7 +114,7 @@ final class Resync {
                     LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
                 }
                 if (side.jobs.mirror(call) != Jobs.Mirroring.READY) {
-                    throw new HostException("the mirror broke off as it began");
+                    throw new HostException("the mirror failed immediately after starting");
                 }
                 if (left(call) == 0) {
                     return true;
@@ -128,12 +128,12 @@ final class Resync {
     private boolean compare(Differences differences, Call call) {
         long all = begun.volume().bytes();
         long[] found = {0};
-        progress = "compares both sides: 0 %";
+        progress = "comparing with the replica: 0 %";
         try {
             differences.find(
                     () -> stopped,
                     (at, differ) -> {
-                        progress = "compares both sides: " + at * 100 / all + " %";
+                        progress = "comparing with the replica: " + at * 100 / all + " %";
                         if (!differ.isEmpty()) {
                             side.core.mark(bitmap, differ, all, side.front.socket(), exec, call);
                         }
@@ -146,7 +146,7 @@ final class Resync {
             return true;
         } catch (HostException e) {
             if (!stopped) {
-                LOG.warn("{}/{} is copied as a whole: {}", side.group, side.name, e.getMessage());
+                LOG.warn("Falling back to a full resync of {}/{}: {}", side.group, side.name, e.getMessage());
             }
             return false;
         } finally {
@@ -174,7 +174,7 @@ final class Resync {
     }
 
     private void fail(HostException why) {
-        LOG.warn("resynchronisation of {}/{}: {}", side.group, side.name, why.getMessage());
+        LOG.warn("Resync of {}/{} failed: {}", side.group, side.name, why.getMessage());
         Call call = Call.within(Duration.ofSeconds(10));
         try {
             locked(() -> {
@@ -187,7 +187,7 @@ final class Resync {
                 side.core.dropBitmap(Side.bitmap(begun.session()), call);
             });
         } catch (HostException e) {
-            LOG.warn("{}/{} after a resynchronisation that broke off: {}", side.group, side.name, e.getMessage());
+            LOG.warn("Cannot clean up after the failed resync of {}/{}: {}", side.group, side.name, e.getMessage());
         }
     }
 

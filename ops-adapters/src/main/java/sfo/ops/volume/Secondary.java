@@ -16,7 +16,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 
-/** What the secondary's side does; called with the side's lock held. */
+/** The mirror operations on the replica. Call with the {@link Side} locked. */
 final class Secondary {
     private static final Logger LOG = LoggerFactory.getLogger(Secondary.class);
     /** In the name of an export: there is nothing on its disk yet. */
@@ -33,8 +33,8 @@ final class Secondary {
             throws HostException {
         MirrorRecord before = side.needRecord();
         if (before.role() == Role.PRIMARY && (side.coreDaemon.running() || side.front.running())) {
-            throw new HostException("volume " + volume.name() + " is primary here under claim "
-                    + before.claim().tag() + ": it takes no writes of another primary; release it first");
+            throw new HostException("volume " + volume.name() + " is primary on this appliance under claim "
+                    + before.claim().tag() + " and cannot accept writes from another primary; release it first");
         }
         Claims.refuseStale(before, claim);
         mirror.guard(side, volume).verify(call);
@@ -89,7 +89,7 @@ final class Secondary {
             try {
                 side.core.stopExport(Call.within(STOP));
             } catch (HostException hangs) {
-                LOG.warn("the storage daemon of {}/{} is killed: {}", side.group, side.name, hangs.getMessage());
+                LOG.warn("Killing the storage daemon of {}/{}: {}", side.group, side.name, hangs.getMessage());
                 side.coreDaemon.kill(call);
             }
         }
@@ -164,13 +164,12 @@ final class Secondary {
         boolean same = record.claim().equals(claim) && record.session().equals(link);
         if (record.role() != Role.SECONDARY || !same) {
             throw new HostException("volume " + side.name + " is " + record.role() + " under claim "
-                    + record.claim().tag() + ", link " + record.session() + "; \"synced\" came for claim " + claim.tag()
-                    + ", link " + link + ": refused");
+                    + record.claim().tag() + ", link " + record.session() + "; the \"synced\" message for claim " + claim.tag() + ", link " + link + " is refused");
         }
         if (record.sync() == Sync.INCONSISTENT) {
             if (!side.connected()) {
                 throw new HostException("volume " + side.name
-                        + " has no connection from its primary any more: what it has is not known to be complete");
+                        + " has lost the connection to its primary, so the replica may be incomplete");
             }
             side.save(record.in(Sync.REPLICATING, QemuMirror.now()));
             side.alive(QemuMirror.now());
@@ -211,7 +210,7 @@ final class Secondary {
         OptionalLong pid = side.coreDaemon.pid();
         if (pid.isEmpty()) {
             throw new HostException(
-                    "the core daemon of volume " + side.name + " ended: " + side.coreDaemon.lastWords());
+                    "the core daemon of volume " + side.name + " exited: " + side.coreDaemon.lastWords());
         }
         try {
             if (Native.boundSilence(pid.getAsLong(), Side.SILENCE).isEmpty()) {
@@ -219,7 +218,7 @@ final class Secondary {
             }
         } catch (IOException e) {
             throw new HostException(
-                    "cannot bound the silence of the mirror of " + side.name + " (needs root): " + e.getMessage(), e);
+                    "cannot set the TCP timeout for the mirror of " + side.name + " (requires root): " + e.getMessage(), e);
         }
     }
 

@@ -30,9 +30,9 @@ import sfo.protocol.plan.Resource.MirroredVolume;
 import sfo.protocol.plan.Resource.PrimaryVolume;
 
 /**
- * Volumes on one disk that every member reaches. Nothing is mirrored, and no side is ever behind; this remembers who may
- * mount it here, and by which claim. Where the disk has reservations, it takes writes of that one alone; elsewhere the others
- * are proved to be off before.
+ * Volumes on a disk that all members share. Nothing is mirrored, so no member is ever out of date. This class records
+ * who may mount the volume here, and under which claim. A disk with reservations accepts writes only from that
+ * appliance; without reservations, the other members are first confirmed to be off.
  */
 public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
     private final Path data;
@@ -243,8 +243,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
             reservations.take(device, key, own, call);
         } else if (guarded) {
             throw new HostException(
-                    device + " was to keep its former holder, which may live, from writing there, and does"
-                            + " not any more: " + lacking.get() + "; see what a failover needs now: sfo check");
+                    device + " can no longer block writes from the previously active appliance, which may still be running: " + lacking.get() + "; to see what a failover now requires, run: sfo check");
         }
     }
 
@@ -258,7 +257,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
                 }
             }
         } catch (HostException e) {
-            call.progress().accept(device + " stays reserved until the next claim takes it: " + e.getMessage());
+            call.progress().accept(device + " stays reserved until the next claim takes over the reservation: " + e.getMessage());
         }
     }
 
@@ -357,7 +356,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
                         record.role(),
                         Sync.FAILED,
                         0,
-                        device + " is not there: look at its cables, paths and sessions");
+                        device + " does not exist; check its cables, paths and sessions");
             }
             try {
                 record = identified(record, call);
@@ -366,7 +365,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
                 return record.state(role, Sync.FAILED, 0, String.valueOf(e.getMessage()));
             }
             if (record.role() == Role.PRIMARY && !record.ofThisBoot()) {
-                return record.state(Role.IDLE, Sync.LOST, 0, "had it mounted when it ended");
+                return record.state(Role.IDLE, Sync.LOST, 0, "was mounted here when the appliance stopped");
             }
             Optional<String> taken;
             try {
@@ -377,7 +376,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
             return taken.isPresent()
                     ? record.state(record.role(), Sync.FAILED, 0, taken.get())
                     : record.state(
-                            record.role(), record.sync(), 0, "not mirrored: one disk, which every member reaches");
+                            record.role(), record.sync(), 0, "not mirrored: one disk shared by all members");
         }
     }
 
@@ -428,8 +427,8 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
             }
             reached(file, volume, call, device -> {
                 if (!Files.exists(device)) {
-                    throw new HostException(device + " is not there; expected the disk of volume " + volume.name()
-                            + ", which every member reaches by this name: lsblk");
+                    throw new HostException(device + " does not exist; expected the disk of volume " + volume.name()
+                            + "at this path on every member; see: lsblk");
                 }
                 new Backing(device, volume).needFree();
                 identity(group, volume).requireUsable(call);
@@ -465,7 +464,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
         synchronized (file) {
             if (file.record().filter(SharedDisk::isPrimary).isPresent()) {
                 throw new HostException("volume " + volume.name() + " of group " + group
-                        + " is primary here: release it first (sfo group destroy " + group + ")");
+                        + " is primary on this appliance; release it first (sfo group destroy " + group + ")");
             }
             Optional<MirrorRecord> record = file.record();
             if (record.isPresent()) {
@@ -483,7 +482,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
         synchronized (file) {
             MirrorRecord record = file.need();
             if (isPrimary(record)) {
-                throw new HostException("volume " + volume.name() + " is primary here under claim "
+                throw new HostException("volume " + volume.name() + " is primary on this appliance under claim "
                         + record.claim().tag() + ": release it first");
             }
             Claims.refuseStale(record, claim);
@@ -537,7 +536,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
 
     private static HostException notMirrored(Volume volume) {
         return new HostException("volume " + volume.name() + " is not mirrored: it is on " + device(volume)
-                + ", which every member reaches");
+                + ", which all members share");
     }
 
     @Override

@@ -171,7 +171,7 @@ final class SharedDiskIdentity {
     private String wrongDisk(String found, String expected) {
         return path() + " is not the disk of volume " + name() + ": found " + found + ", expected " + expected
                 + ". The disk was not changed. Find the right disk with lsblk -o NAME,UUID,WWN and make " + path()
-                + " name it on this appliance";
+                + " point to it on this appliance";
     }
 
     private String acceptHint() {

@@ -23,8 +23,8 @@ import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 
 /**
- * One volume on this appliance: its record, its daemons, and what their truth means for the record. Everything
- * here is called with {@link #lock} held, save {@link #lock} itself.
+ * One volume of the built-in mirror on this appliance: its record, its daemons, and the updates to the record that
+ * follow from the daemons' actual state. Call everything except {@link #lock} itself with {@link #lock} held.
  */
 final class Side {
     /** A primary that was promised a target of equal content has this long to connect before the link counts as lost. */
@@ -320,7 +320,7 @@ final class Side {
         } catch (IOException e) {
             if (coreDaemon.running()) {
                 throw new HostException(
-                        "cannot look at the connections of process " + pid.getAsLong() + ": " + e.getMessage(), e);
+                        "cannot inspect the connections of process " + pid.getAsLong() + ": " + e.getMessage(), e);
             }
             return Optional.empty();
         }

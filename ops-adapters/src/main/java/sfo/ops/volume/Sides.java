@@ -18,7 +18,10 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 
-/** This appliance's sides of all mirrors. Each is looked at now and then, and when one of its daemons says something. */
+/**
+ * All volumes of the built-in mirror on this appliance. Each is probed periodically, and whenever one of its daemons
+ * reports an event.
+ */
 final class Sides implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Sides.class);
     private static final Duration LOOK = Duration.ofSeconds(3);
@@ -64,7 +67,7 @@ final class Sides implements AutoCloseable {
         try {
             RecordFile.all(data).forEach(file -> of(file.group, file.volume));
         } catch (HostException e) {
-            LOG.warn("no mirror that is recorded here is looked at: {}", e.getMessage());
+            LOG.warn("Cannot monitor the mirrors of this appliance: {}", e.getMessage());
         }
     }
 
@@ -114,7 +117,7 @@ final class Sides implements AutoCloseable {
         try {
             watcher.execute(() -> examine(side));
         } catch (RejectedExecutionException closed) {
-            LOG.debug("{}/{} changed after this was closed", side.group, side.name);
+            LOG.debug("{}/{} changed after monitoring stopped", side.group, side.name);
         }
     }
 
@@ -131,7 +134,7 @@ final class Sides implements AutoCloseable {
             }
         } catch (HostException | RuntimeException e) {
             side.detail(String.valueOf(e.getMessage()));
-            LOG.debug("{}/{} cannot be examined: {}", side.group, side.name, e.getMessage());
+            LOG.debug("Cannot inspect {}/{}: {}", side.group, side.name, e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -151,7 +154,7 @@ final class Sides implements AutoCloseable {
         watcher.shutdown(); // not by interrupt: a record that is being written is written
         try {
             if (!watcher.awaitTermination(LOOK.toSeconds() + 1, TimeUnit.SECONDS)) {
-                LOG.warn("the mirror's watch does not end; a storage daemon may hang");
+                LOG.warn("Mirror monitoring did not stop; a storage daemon may be hung");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -20,8 +20,8 @@ import sfo.ops.exec.Streaming;
 import sfo.protocol.model.Target;
 
 /**
- * The connection over which a primary sends one snapshot, by mutual TLS. A stream goes in pieces, each after its length; a length of
- * 0 says that it is whole, as its end alone would not.
+ * The mutual TLS connection over which a primary sends one snapshot. The stream is sent in length-prefixed chunks. A
+ * length of 0 marks it as complete, which the end of the connection alone would not prove.
  */
 final class SnapshotLink implements AutoCloseable {
     /** Without a byte for so long, a connection is taken for dead: a disk may take its time to write out what it was sent. */
@@ -102,7 +102,7 @@ final class SnapshotLink implements AutoCloseable {
         String words = in.readUTF();
         movedAt = System.nanoTime();
         if (words.startsWith(REFUSED)) {
-            throw new HostException("the other side refuses: " + words.substring(REFUSED.length()));
+            throw new HostException("the peer refused the request: " + words.substring(REFUSED.length()));
         }
         return words;
     }
@@ -135,7 +135,7 @@ final class SnapshotLink implements AutoCloseable {
         command = into;
         for (int length = in.readInt(); length > 0; length = in.readInt()) {
             if (length > PIECE) {
-                throw new IOException("a piece of " + length + " bytes: expected at most " + PIECE);
+                throw new IOException("received a chunk of " + length + " bytes: expected at most " + PIECE);
             }
             byte[] piece = in.readNBytes(length);
             try {

@@ -34,8 +34,9 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource;
 
 /**
- * Volumes that are a part of each appliance's own btrfs or ZFS pool, replicated by snapshots every now and then. A replica is
- * always whole, and always somewhat behind: only a hand-over, which sends a last snapshot, leaves both sides equal.
+ * The mirror for volumes that live in each appliance's own btrfs or ZFS pool and are replicated by periodic snapshots.
+ * A replica is always consistent and always slightly behind. Only a switchover, which sends a final snapshot, leaves
+ * both copies identical.
  */
 public final class SnapshotMirror implements Mirror, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotMirror.class);
@@ -109,7 +110,7 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
             try {
                 changed = side.file.record().isPresent() && side.examine(patience());
             } catch (HostException | RuntimeException e) {
-                LOG.debug("{} cannot be looked at: {}", name, e.getMessage()); // the next look may
+                LOG.debug("Cannot inspect {}: {}", name, e.getMessage()); // the next look may
             }
         }
         if (sender != null) {
@@ -254,9 +255,7 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
                             .map(MirrorRecord::volume)
                             .flatMap(Volume::common)
                             .equals(volume.common())) {
-                throw new HostException(volume.common().orElse("") + " is the place of volume " + other
-                        + ", perhaps since that was refused elsewhere; expected another one; if sfo cdp show has no "
-                        + other + ": rm " + data.resolve(other + ".json"));
+                throw new HostException(volume.common().orElse("") + " is already used by volume " + other + ", possibly left over from a creation that another appliance refused; expected an unused location. If " + other + " is not in the volume list (sfo cdp show), run: rm " + data.resolve(other + ".json"));
             }
         }
     }
@@ -270,7 +269,7 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
                 FileSystems.folders(here.path());
             }
         } catch (IOException e) {
-            throw new HostException("cannot make the folders of volume " + volume.name() + ": " + e.getMessage(), e);
+            throw new HostException("cannot create the directories of volume " + volume.name() + ": " + e.getMessage(), e);
         }
     }
 
@@ -281,7 +280,7 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
         synchronized (side) {
             if (side.file.record().filter(SnapshotSide::isPrimary).isPresent()) {
                 throw new HostException("volume " + volume.name() + " of group " + group
-                        + " is primary here: release it first (sfo group destroy " + group + ")");
+                        + " is primary on this appliance; release it first (sfo group destroy " + group + ")");
             }
             if (side.file.record().isPresent()) {
                 of(group, volume).deleteAll(call);
@@ -298,8 +297,8 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
         synchronized (side) {
             MirrorRecord record = side.file.need();
             if (SnapshotSide.isPrimary(record)) {
-                throw new HostException("volume " + volume.name() + " is primary here under claim "
-                        + record.claim().tag() + ": it takes no snapshots of another primary; release it first");
+                throw new HostException("volume " + volume.name() + " is primary on this appliance under claim "
+                        + record.claim().tag() + " and cannot receive snapshots from another primary; release it first");
             }
             Claims.refuseStale(record, claim);
             if (side.receiver != null && record.claim().equals(claim)) {
@@ -387,7 +386,7 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
             MirrorRecord record = side.file.need();
             Claims.refuseStale(record, claim);
             if (!SnapshotSide.isPrimary(record)) {
-                throw new HostException("volume " + volume.name() + " is not primary here: nothing to replicate");
+                throw new HostException("volume " + volume.name() + " is not primary on this appliance, so it cannot be replicated from here");
             }
             before = side.sender;
             if (before != null && before.target.equals(target)) {
@@ -491,7 +490,7 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
     @Override
     public List<Long> sums(String group, Volume volume, long first, int count, Call call) throws HostException {
         throw new HostException(
-                "volume " + volume.name() + " is replicated by snapshots: its file system itself has checksums");
+                "volume " + volume.name() + " is replicated by snapshots; its file system keeps its own checksums");
     }
 
     @Override

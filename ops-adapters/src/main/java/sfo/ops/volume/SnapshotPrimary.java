@@ -14,7 +14,10 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.PrimaryVolume;
 
-/** Lets a replica be written to, as it was in its last snapshot; and sends the last one when it is released. */
+/**
+ * Promotes a replica by making it writable as of its last snapshot, and sends the final snapshot when the volume is
+ * released.
+ */
 final class SnapshotPrimary implements Adapter<PrimaryVolume> {
     private final SnapshotMirror mirror;
 
@@ -87,8 +90,7 @@ final class SnapshotPrimary implements Adapter<PrimaryVolume> {
                 record.prior().filter(was -> was.role() == Role.SECONDARY).isPresent();
         if (!undone && !volume.exists(call)) {
             String missing = volume.look(call).missing();
-            throw new HostException("volume " + record.volume().name() + " is primary here, but what was written to it"
-                    + " is not there: " + (missing.isEmpty() ? "look for " + volume.path() : missing));
+            throw new HostException("volume " + record.volume().name() + " is primary on this appliance, but its data is missing: " + (missing.isEmpty() ? "cannot find " + volume.path() : missing));
         }
         volume.open(call);
     }
@@ -105,7 +107,7 @@ final class SnapshotPrimary implements Adapter<PrimaryVolume> {
                 volume.prepare(call); // which says what is there
             }
         } else if (!volume.exists(call) && volume.last(call).isEmpty()) {
-            throw new HostException("volume " + record.volume().name() + " has no snapshot here to go on with");
+            throw new HostException("volume " + record.volume().name() + " has no snapshot on this appliance to start from");
         }
         volume.open(call);
     }

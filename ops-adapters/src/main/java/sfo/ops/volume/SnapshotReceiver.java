@@ -16,7 +16,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.protocol.model.Target;
 
-/** A replica's side: takes one snapshot after the other from the primary that knows the export's name. */
+/** Receives snapshots on a replica, one at a time, from the primary that knows the export's name. */
 final class SnapshotReceiver implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotReceiver.class);
     /** For one command of the file system: a sync has to write whatever the kernel still has in memory, which may be much. */
@@ -53,7 +53,7 @@ final class SnapshotReceiver implements AutoCloseable {
             listening = new ServerSocket(target.port(), 0, InetAddress.getByName(target.host()));
         } catch (IOException e) {
             throw new HostException(
-                    "cannot take snapshots of volume " + target.volume() + " on " + target.host() + ":" + target.port()
+                    "cannot listen for snapshots of volume " + target.volume() + " on " + target.host() + ":" + target.port()
                             + ": " + e.getMessage() + "; see: ss -ltnp sport = :" + target.port(),
                     e);
         }
@@ -71,7 +71,7 @@ final class SnapshotReceiver implements AutoCloseable {
                 }
             } catch (IOException | RuntimeException e) {
                 if (!listening.isClosed()) {
-                    LOG.info("a connection for {} ended: {}", target.export(), String.valueOf(e));
+                    LOG.info("A connection for {} closed: {}", target.export(), String.valueOf(e));
                     LockSupport.parkNanos(PAUSE.toNanos()); // what fails at once may fail for long
                 }
             } finally {
@@ -84,7 +84,7 @@ final class SnapshotReceiver implements AutoCloseable {
         try {
             String export = from.hear();
             if (!export.equals(target.export())) {
-                throw new HostException("there is no export " + export + " here");
+                throw new HostException("export " + export + " does not exist");
             }
             heardAt = System.nanoTime();
             volume.requireOwn(call());
@@ -116,7 +116,7 @@ final class SnapshotReceiver implements AutoCloseable {
         } catch (HostException e) {
             String why = String.valueOf(e.getMessage());
             if (!why.equals(trouble)) {
-                LOG.warn("no snapshot for {}: {}", target.export(), why);
+                LOG.warn("Failed to receive a snapshot for {}: {}", target.export(), why);
             }
             trouble = why;
             from.refuse(why);

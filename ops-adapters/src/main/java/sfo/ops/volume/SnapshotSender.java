@@ -17,8 +17,8 @@ import sfo.ops.exec.Streaming;
 import sfo.protocol.model.Target;
 
 /**
- * A primary's side: sends every now and then what was written since the last snapshot that both sides have; the next one is taken
- * only when the last has arrived. It ends at the first that does not.
+ * Periodically sends the primary's changes since the last snapshot that both appliances have. The next snapshot is
+ * taken only after the previous one has arrived. Sending stops at the first snapshot that fails to arrive.
  */
 final class SnapshotSender {
     /** Told from its own thread. */
@@ -66,7 +66,7 @@ final class SnapshotSender {
                 throw new HostException(
                         "volume " + target.volume() + " has " + here.orElse("no snapshot") + " here, and "
                                 + there.orElse("none") + " on " + target.host()
-                                + ": not what was handed over; try again once it is replicated");
+                                + "; the two must match after a switchover, so try again once the volume is replicated");
             }
             confirm(to, here.get(), QemuMirror.now());
             return true;
@@ -117,7 +117,7 @@ final class SnapshotSender {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new HostException("the agent is ending", e);
+            throw new HostException("the agent is shutting down", e);
         }
         try {
             send();
@@ -211,7 +211,7 @@ final class SnapshotSender {
     private static void need(SnapshotLink to, String name) throws IOException, HostException {
         String arrived = to.hear();
         if (!arrived.equals(name)) {
-            throw new IOException("it has \"" + arrived + "\"; expected " + name);
+            throw new IOException("the replica reported snapshot \"" + arrived + "\"; expected " + name);
         }
     }
 
@@ -227,8 +227,8 @@ final class SnapshotSender {
             return talk.with(to);
         } catch (IOException e) {
             throw new HostException(
-                    "snapshots of volume " + target.volume() + " do not arrive on " + target.host() + ": "
-                            + e.getMessage() + "; its side of it: sfo cdp show " + target.volume() + " there",
+                    "cannot send snapshots of volume " + target.volume() + " to " + target.host() + ": "
+                            + e.getMessage() + "; on that appliance, run: sfo cdp show " + target.volume(),
                     e);
         } finally {
             link = null;

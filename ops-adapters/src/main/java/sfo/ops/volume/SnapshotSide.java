@@ -12,8 +12,9 @@ import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 
 /**
- * One volume that is replicated by snapshots, here: its record, and what sends or receives them. Its times say up to when the other
- * side has everything (primary), or this one (replica). Everything is called with its monitor held.
+ * One snapshot-replicated volume on this appliance: its record and its sender or receiver. Its timestamps give the time
+ * up to which the replica has all writes, whether the replica is the peer or this appliance. Call all methods with this
+ * object's monitor held.
  */
 final class SnapshotSide {
     final RecordFile file;
@@ -93,13 +94,13 @@ final class SnapshotSide {
             aside = missing.isEmpty() ? beside(seen.kept()) : missing;
             unsent = missing.isEmpty() && isPrimary(record) ? volume.unsent(call) : 0;
         } catch (HostException e) {
-            aside = "what is there now is not known: " + e.getMessage(); // it counts as what it was last
+            aside = "cannot inspect the volume: " + e.getMessage(); // it counts as what it was last
         }
         boolean ended = record.role() == Role.PRIMARY && !record.ofThisBoot();
         if (ended) {
             // what it wrote after the last snapshot is kept aside by itself, unless it knew that it was alone
             Sync sync = record.sync() == Sync.REPLICATING ? Sync.LOST : Sync.SOLO;
-            return upTo(record).state(Role.IDLE, sync, 0, join("was primary when it ended", aside));
+            return upTo(record).state(Role.IDLE, sync, 0, join("was primary when it stopped", aside));
         }
         // what it wrote alone nobody may give up unasked, whether it can be seen now or not
         if (!missing.isEmpty() && !(record.role() == Role.IDLE && record.sync() == Sync.SOLO)) {
@@ -108,7 +109,7 @@ final class SnapshotSide {
         String heard = receiver == null ? "" : receiver.trouble();
         String wrong = trouble.isEmpty() ? heard : trouble;
         String detail = record.sync() == Sync.REPLICATING && wrong.isEmpty()
-                ? "by snapshots: what was written before that is on both sides"
+                ? "replicated by snapshots: all earlier writes are on both appliances"
                 : wrong;
         boolean takesLong = isPrimary(record)
                 && record.sync() == Sync.REPLICATING
@@ -119,7 +120,7 @@ final class SnapshotSide {
     }
 
     private static String beside(List<String> kept) {
-        return kept.isEmpty() ? "" : "former content is kept in " + String.join(", ", kept);
+        return kept.isEmpty() ? "" : "split-brain copy saved in " + String.join(", ", kept);
     }
 
     private MirrorRecord upTo(MirrorRecord record) {

@@ -8,7 +8,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 
-/** A side as the others see it. */
+/** Computes the state that a volume of the built-in mirror reports to the other members. */
 final class States {
     private States() {}
 
@@ -24,7 +24,7 @@ final class States {
         String detail = trouble.isEmpty() ? side.detail() : trouble;
         if (record.role() == Role.SECONDARY && record.sync() == Sync.REPLICATING && !side.connected()) {
             // equal, and promised to a primary that has not connected yet
-            return record.state(Role.SECONDARY, Sync.CLEAN, 0, "waits for its primary");
+            return record.state(Role.SECONDARY, Sync.CLEAN, 0, "waiting for the primary");
         }
         return record.state(record.role(), record.sync(), 0, detail);
     }
@@ -34,11 +34,11 @@ final class States {
         boolean front = side.front.running();
         if (!core && !front && !record.ofThisBoot()) {
             MirrorRecord ended = side.ended(record);
-            String how = ended.sync() == Sync.SOLO ? "alone" : "replicating";
-            return ended.state(Role.IDLE, ended.sync(), 0, "was primary, and " + how + ", when it ended");
+            String how = ended.sync() == Sync.SOLO ? "standalone" : "replicating";
+            return ended.state(Role.IDLE, ended.sync(), 0, "was primary (" + how + ") when it stopped");
         }
         if (!core || !front || !trouble.isEmpty()) {
-            String down = !core ? "its core daemon does not run" : "nothing passes requests on to its core daemon";
+            String down = !core ? "the volume's core daemon is not running" : "the volume's NBD device or FUSE export is not running";
             return record.state(
                     Role.PRIMARY,
                     Sync.FAILED,
@@ -46,7 +46,7 @@ final class States {
                     (trouble.isEmpty() ? down : trouble) + "; run: sfo resume " + record.group());
         }
         String detail = record.target()
-                .map(target -> (record.sync() == Sync.SOLO ? "last mirrored to " : "mirrors to ") + shown(target))
+                .map(target -> (record.sync() == Sync.SOLO ? "last mirrored to " : "mirroring to ") + shown(target))
                 .orElse("never mirrored under this claim");
         if (!side.detail().isEmpty()) {
             detail = detail + "; " + side.detail();

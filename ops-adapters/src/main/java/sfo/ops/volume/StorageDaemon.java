@@ -26,8 +26,9 @@ import sfo.ops.exec.Exec;
 import sfo.ops.exec.Native;
 
 /**
- * One qemu-storage-daemon: a session of its own, never the agent's child. It is found again by its pid file, or else
- * among all processes, and known by the pid file's path on its command line. Any thread may ask it; one at a time starts and ends it.
+ * One qemu-storage-daemon process. It runs in its own session, never as a child of the agent. It is found again through
+ * its pid file or else by scanning all processes, and is identified by the pid file's path on its command line. Any
+ * thread may query it; only one at a time starts or stops it.
  */
 final class StorageDaemon {
     static final String TOOL = "qemu-storage-daemon";
@@ -95,7 +96,7 @@ final class StorageDaemon {
                 if (call.left().isZero()) {
                     throw e;
                 }
-                call.progress().accept("the " + name + " daemon is started again: " + e.getMessage());
+                call.progress().accept("restarting the " + name + " daemon: " + e.getMessage());
             }
         }
     }
@@ -125,7 +126,7 @@ final class StorageDaemon {
             call.check("starting " + TOOL + ", the " + name + " daemon in " + folder);
             if (System.nanoTime() - begun > HEALTHY.toNanos() && all().isEmpty()) {
                 throw new HostException(
-                        TOOL + ", the " + name + " daemon of " + folder + ", ended at once: " + lastWords());
+                        TOOL + ", the " + name + " daemon of " + folder + ", exited immediately: " + lastWords());
             }
             LockSupport.parkNanos(POLL.toNanos());
         }
@@ -135,7 +136,7 @@ final class StorageDaemon {
     private void startAsDisk(List<String> argv) throws HostException {
         try {
             if (!Native.startsDisks(true)) {
-                LOG.info("{} may hang when memory runs out: the agent lacks CAP_SYS_RESOURCE", folder);
+                LOG.info("{} may hang when memory runs out: the agent does not have CAP_SYS_RESOURCE", folder);
             }
             try {
                 exec.daemon(argv, Map.of(), log());
@@ -177,7 +178,7 @@ final class StorageDaemon {
         try {
             Files.writeString(process.resolve("oom_score_adj"), "-1000");
         } catch (IOException e) {
-            LOG.info("{} may be ended when memory runs out: {}", TOOL, e.getMessage());
+            LOG.info("{} may be killed when memory runs out: {}", TOOL, e.getMessage());
         }
         try {
             for (String line : Files.readAllLines(process.resolve("maps"), StandardCharsets.ISO_8859_1)) {
@@ -216,7 +217,7 @@ final class StorageDaemon {
                     process.destroyForcibly();
                     forced = true;
                 }
-                call.check("ending the " + name + " daemon, process " + process.pid());
+                call.check("stopping the " + name + " daemon, process " + process.pid());
                 LockSupport.parkNanos(POLL.toNanos());
             }
         }
@@ -245,7 +246,7 @@ final class StorageDaemon {
     String lastWords() {
         try {
             String text = new String(Files.readAllBytes(log()), StandardCharsets.UTF_8).strip();
-            return text.isEmpty() ? "it said nothing" : text.substring(Math.max(0, text.length() - 500));
+            return text.isEmpty() ? "no output" : text.substring(Math.max(0, text.length() - 500));
         } catch (IOException e) {
             return "no log at " + log();
         }

@@ -3,11 +3,11 @@ package sfo.ops.volume;
 import sfo.config.load.Settings;
 
 /**
- * How this appliance's mirrors use the network between the two sides, and their own host.
+ * The network and host settings of this appliance's mirrors.
  *
- * @param address this appliance's own, for the exports
- * @param keys by which both sides know one another
- * @param resyncLimit bytes a second that are copied to a replica that is behind, per volume; 0: as many as go through
- * @param kernelNbd whether volumes are devices of the kernel's NBD client, where it has one, and not files by FUSE
+ * @param address this appliance's address, on which the exports listen
+ * @param keys the keys with which primary and replica authenticate each other
+ * @param resyncLimit the maximum resync rate per volume, in bytes per second; 0 for no limit
+ * @param kernelNbd whether volumes are exposed through the kernel's NBD client, if available, instead of as FUSE files
  */
 public record StorageNetwork(String address, Settings.Tls keys, long resyncLimit, boolean kernelNbd) {}

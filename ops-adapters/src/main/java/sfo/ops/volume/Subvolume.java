@@ -25,7 +25,7 @@ import sfo.ops.exec.Streaming;
 import sfo.ops.exec.Tools;
 import sfo.protocol.model.Reason;
 
-/** A subvolume of a btrfs, with its read-only snapshots in {@code .sfo/GROUP/NAME} beside it. */
+/** A btrfs subvolume, with its read-only snapshots next to it in {@code .sfo/GROUP/NAME}. */
 final class Subvolume extends Replicated {
     /** Says that it was there before it was a volume; travels with it. */
     private static final String ADOPTED = ".sfo/adopted";
@@ -60,14 +60,13 @@ final class Subvolume extends Replicated {
     Seen look(Call call) throws HostException {
         return Files.isDirectory(folder)
                 ? new Seen("", kept())
-                : Seen.nothing("its pool is not there: mount it, as at boot");
+                : Seen.nothing("the volume's btrfs pool is not mounted; mount it as it is mounted at boot");
     }
 
     @Override
     void prepare(Call call) throws HostException {
         if (Files.exists(path)) {
-            throw new HostException(path + " is there already; expected a name that is free on every member but the one"
-                    + " that serves the group; if nobody needs it: btrfs subvolume delete " + path);
+            throw new HostException(path + " already exists; expected a name that is unused on every member except the active appliance; if it is no longer needed, run: btrfs subvolume delete " + path);
         }
         makeFolder(call);
         identity.write(SubvolumeIdentity.NONE);
@@ -81,8 +80,7 @@ final class Subvolume extends Replicated {
         try {
             if (!ROOT.equals(Files.getAttribute(path, "unix:ino")) || !Files.isWritable(path)) {
                 throw new HostException(
-                        path + " is there already; expected a subvolume that can be written to, or a free"
-                                + " name: btrfs subvolume list " + path.getParent());
+                        path + " already exists; expected a writable subvolume or an unused name; see: btrfs subvolume list " + path.getParent());
             }
             List<String> inside = btrfs(call, "subvolume", "list", "-o", path.toString())
                     .lines()
@@ -90,8 +88,8 @@ final class Subvolume extends Replicated {
                     .toList();
             if (!inside.isEmpty()) {
                 throw new HostException(
-                        path + " has subvolumes in it, which no snapshot of it has: " + String.join(", ", inside)
-                                + "; expected none; make each a volume of its own, or folders of them");
+                        path + " contains nested subvolumes, which its snapshots would omit: " + String.join(", ", inside)
+                                + "; expected none; make each a separate volume or replace it with a directory");
             }
             makeFolder(call);
             Files.createDirectories(path.resolve(".sfo"));
@@ -100,7 +98,7 @@ final class Subvolume extends Replicated {
             recordIdentity(call);
             return true;
         } catch (IOException e) {
-            throw new HostException("cannot make a volume of " + path + ": " + e.getMessage(), e);
+            throw new HostException("cannot create a volume from " + path + ": " + e.getMessage(), e);
         }
     }
 
@@ -116,17 +114,17 @@ final class Subvolume extends Replicated {
                     || !Files.isDirectory(pool)
                     || !Files.getFileStore(pool).type().equals("btrfs")) {
                 throw new HostException(
-                        pool + " is no folder of a btrfs; expected one on every member, mounted at boot: "
+                        pool + " is not a directory on a btrfs file system; expected such a directory on every member, mounted at boot; see: "
                                 + "findmnt -t btrfs");
             }
             Files.createDirectories(folder);
             if (!names(call).isEmpty()) {
                 throw new HostException(
-                        folder + " has snapshots of an earlier volume of that name; if nobody needs them:"
+                        folder + " has snapshots of an earlier volume with the same name; if they are no longer needed, run:"
                                 + " btrfs subvolume delete " + folder + "/*");
             }
         } catch (IOException e) {
-            throw new HostException("cannot make " + folder + ": " + e.getMessage(), e);
+            throw new HostException("cannot create " + folder + ": " + e.getMessage(), e);
         }
     }
 
@@ -231,7 +229,7 @@ final class Subvolume extends Replicated {
             btrfs(call, "subvolume", "create", path.toString());
         }
         if (!exists(call)) {
-            throw new HostException("btrfs ended well, and made no " + path + "; see: btrfs subvolume list " + folder);
+            throw new HostException("btrfs succeeded, but did not create " + path + "; see: btrfs subvolume list " + folder);
         }
         recordIdentity(call);
     }
@@ -356,7 +354,7 @@ final class Subvolume extends Replicated {
             }
             Files.move(path, kept, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
-            throw new HostException("what " + path + " has alone cannot be kept: " + e.getMessage(), e);
+            throw new HostException("cannot save the split-brain copy of " + path + ": " + e.getMessage(), e);
         }
         btrfs(call, "property", "set", "-ts", kept.toString(), "ro", "true");
         btrfs(call, "filesystem", "sync", folder.toString());
@@ -371,7 +369,7 @@ final class Subvolume extends Replicated {
         try (DirectoryStream<Path> all = Files.newDirectoryStream(path.resolveSibling(""), keptPrefix() + "*")) {
             all.forEach(each -> found.add(each.toString()));
         } catch (IOException e) {
-            throw new HostException("cannot list what is beside " + path + ": " + e.getMessage(), e);
+            throw new HostException("cannot list the split-brain copies of " + path + ": " + e.getMessage(), e);
         }
         found.sort(null);
         return found;

@@ -23,8 +23,8 @@ import sfo.ops.exec.Streaming;
 import sfo.ops.exec.Tools;
 
 /**
- * The host's own ZFS, OpenZFS or zfs-fuse, by its commands, with such options as both know unless that is said. Pools are known by their
- * number (guid), which the device says too: a name may be anybody's.
+ * Runs the commands of the host's ZFS, either OpenZFS or zfs-fuse. Unless noted, it uses only options that both
+ * support. Pools are identified by their GUID, which is also stored on the device, because names are not unique.
  */
 final class Zfs {
     /** Pools are imported with {@code -R}, the folder of the volume's mount point: nothing of one is mounted outside of it. */
@@ -64,9 +64,9 @@ final class Zfs {
                 pools(Call.within(ANSWERS));
             } catch (HostException e) {
                 lacks.add(new Lack(
-                        "a ZFS that answers ("
+                        "a working ZFS ("
                                 + String.valueOf(e.getMessage()).strip().replaceAll("\\s+", " ") + ")",
-                        "modprobe zfs; where it is zfs-fuse: service zfs-fuse start"));
+                        "modprobe zfs; with zfs-fuse: service zfs-fuse start"));
             }
         }
         return lacks;
@@ -100,7 +100,7 @@ final class Zfs {
         for (String[] f : table(4, call, "zpool", "list", "-H", "-o", "name,guid,altroot,health")) {
             if (!NUMBER.matcher(f[1]).matches()) {
                 throw new HostException(
-                        "zpool list says that pool " + f[0] + " has the guid \"" + f[1] + "\"; expected a number");
+                        "zpool list reports that pool " + f[0] + " has the guid \"" + f[1] + "\"; expected a number");
             }
             pools.add(new Pool(f[0], f[1], f[2], f[3]));
         }
@@ -146,7 +146,7 @@ final class Zfs {
                 rows.add(fields);
             } else if (!line.equals("no pools available")) {
                 throw new HostException(String.join(" ", words) + " printed \"" + line + "\"; expected " + columns
-                        + " columns with tabs between them");
+                        + " tab-separated columns");
             }
         }
         return rows;
@@ -168,9 +168,9 @@ final class Zfs {
         Optional<Pool> other =
                 imported(pool -> pool.name().equals(name) && !pool.guid().equals(guid), call);
         if (other.isPresent()) {
-            throw new HostException("another pool of the name " + name + " is imported on this host (guid "
-                    + other.get().guid() + (guid.isEmpty() ? "" : "; the volume's has " + guid)
-                    + "): two pools cannot have one name; zpool export " + name);
+            throw new HostException("another pool named " + name + " is imported on this host (guid "
+                    + other.get().guid() + (guid.isEmpty() ? "" : "; the volume's pool has " + guid)
+                    + "): two pools cannot have the same name; run: zpool export " + name);
         }
     }
 
@@ -182,7 +182,7 @@ final class Zfs {
         Path only = alone(disk, name, call);
         Exec.Output output = importPool(false, only, guid, name, altRoot, call);
         if (!output.ok() && isForeign(output.err())) {
-            call.progress().accept("pool " + name + " was not exported by the host that had it last: imported with -f");
+            call.progress().accept("pool " + name + " was not exported by the host that last used it; imported with -f");
             output = importPool(true, only, guid, name, altRoot, call);
         }
         if (!output.ok()) {
@@ -240,13 +240,11 @@ final class Zfs {
         String said = "cannot import pool " + name + ": " + words.strip().replaceAll("\\s+", " ");
         if (words.contains("hostid is not set")) {
             return said
-                    + "; its property multihost is on, which this host has no host id for: zgenhostid, then try again";
+                    + "; the pool has multihost=on, but this host has no host ID; run zgenhostid, then try again";
         }
         if (words.contains("pool is imported on")) {
-            return said + "; its property multihost is on, and ZFS takes the host that had it last to be alive, which"
-                    + " -f does not override. The mirror has cut that host off already. Try again in a minute; if it"
-                    + " stays so and zhack knows it: zhack mmp reclaim " + name
-                    + "; later, since the claim does the same: zpool set multihost=off " + name;
+            return said + "; the pool has multihost=on and ZFS considers the host that last used it alive, which -f does not override. The mirror has already disconnected that host. Try again in a minute. If the error persists and your zhack supports it, run: zhack mmp reclaim " + name
+                    + "; afterwards, because the claim gives the same protection, run: zpool set multihost=off " + name;
         }
         return said;
     }
@@ -294,7 +292,7 @@ final class Zfs {
     /** Empty if it was never set. */
     String get(String property, String dataset, Call call) throws HostException {
         return find(property, dataset, call)
-                .orElseThrow(() -> new HostException("there is no dataset " + dataset + ": zfs list"));
+                .orElseThrow(() -> new HostException("dataset " + dataset + " does not exist; see: zfs list"));
     }
 
     /** As {@link #get}; nothing if there is no such dataset. */
@@ -304,7 +302,7 @@ final class Zfs {
             return output.out().lines().findFirst().map(value -> value.equals("-") ? "" : value);
         }
         throw new HostException(
-                "cannot look at dataset " + dataset + ": " + output.err().strip());
+                "cannot inspect dataset " + dataset + ": " + output.err().strip());
     }
 
     /** Of a property that only later versions have, and of a dataset that may not be there yet. */
@@ -323,7 +321,7 @@ final class Zfs {
                 .strip();
         if (!value.matches("\\d{1,18}")) {
             throw new HostException(
-                    "zfs get says that " + property + " of " + dataset + " is \"" + value + "\"; expected a number");
+                    "zfs get reports that " + property + " of " + dataset + " is \"" + value + "\"; expected a number");
         }
         return Long.parseLong(value);
     }
@@ -354,7 +352,7 @@ final class Zfs {
     /** Of the dataset and of all below it. A dataset is never named here: that would go, too. */
     void destroySnapshot(String name, Call call) throws HostException {
         if (!name.contains("@")) {
-            throw new IllegalArgumentException(name + " is no snapshot");
+            throw new IllegalArgumentException(name + " is not a snapshot");
         }
         need(call, "zfs", "destroy", "-r", name);
     }
@@ -371,7 +369,7 @@ final class Zfs {
         if (!output.ok()) {
             String said = output.err().strip();
             String mend = said.contains("has been modified")
-                    ? "; there: zfs rollback -r " + into + "@"
+                    ? "; on the destination, run: zfs rollback -r " + into + "@"
                             + since.map(s -> s.substring(s.indexOf('@') + 1)).orElse("")
                     : "";
             throw new HostException("cannot send " + snapshot + " to " + into + ": " + said + mend);
@@ -463,7 +461,7 @@ final class Zfs {
             }
             FileSystems.folders(point);
         } catch (IOException e) {
-            throw new HostException("cannot make the folders of pool " + name + ": " + e.getMessage(), e);
+            throw new HostException("cannot create the directories of pool " + name + ": " + e.getMessage(), e);
         } finally {
             export(name, point, call);
             forgetDevice(name);

@@ -18,8 +18,9 @@ import sfo.ops.exec.Streaming;
 import sfo.protocol.model.Reason;
 
 /**
- * A dataset of a ZFS pool. The same one is the replica, read-only and mounted nowhere, and what is written to; its snapshots are
- * among those of auto-snap and of others, which stay where they were taken.
+ * A ZFS dataset that is replicated by snapshots. The same dataset serves as the replica (read-only and unmounted) and
+ * as the writable primary. Its replication snapshots coexist with those of auto-snap and other tools, which stay on the
+ * appliance that took them.
  */
 final class ZfsDataset extends Replicated {
     /** Says whose it is: {@code GROUP/VOLUME}. */
@@ -84,26 +85,25 @@ final class ZfsDataset extends Replicated {
             }
             return Seen.nothing(
                     zfs.isThere(pool(), call)
-                            ? "dataset " + dataset + " is not there any more; what the pool has: zfs list -r " + pool()
-                            : "its pool is not there: zpool import " + pool());
+                            ? "dataset " + dataset + " no longer exists; to list the pool's datasets, run: zfs list -r " + pool()
+                            : "the volume's pool is not imported; run: zpool import " + pool());
         } catch (HostException e) {
             if (call.left().isZero()) {
                 throw e; // a ZFS that is slow, or busy, may have all of it
             }
-            return Seen.nothing("its pool cannot be asked: " + e.getMessage());
+            return Seen.nothing("cannot query the volume's pool: " + e.getMessage());
         }
     }
 
     @Override
     void prepare(Call call) throws HostException {
         if (!zfs.isThere(parent(), call)) {
-            throw new HostException("there is no dataset " + parent() + " to make " + dataset
-                    + " in; expected it on every member, in a pool that is imported at boot: zpool import, zfs list");
+            throw new HostException("parent dataset " + parent() + " of " + dataset + " does not exist; expected it on every member, in a pool that is imported at boot; see: zpool import, zfs list");
         }
         for (String[] version : zfs.table(1, call, "zpool", "list", "-H", "-o", "version", pool())) {
             if (version[0].matches("\\d+") && Integer.parseInt(version[0]) < VERSION) {
                 throw new HostException("pool " + pool() + " has version " + version[0] + "; expected " + VERSION
-                        + " or later: zpool upgrade " + pool());
+                        + " or later; run: zpool upgrade " + pool());
             }
         }
         // zfs-fuse does not know the property
@@ -111,13 +111,13 @@ final class ZfsDataset extends Replicated {
         if (encryption.ok() && !Set.of("off", "-").contains(encryption.out().strip())) {
             throw new HostException(
                     "dataset " + parent() + " is encrypted (" + encryption.out().strip()
-                            + "), and ZFS takes no first snapshot into such a one; expected one with encryption=off: zfs get -r"
+                            + "), and ZFS cannot receive the initial snapshot into an encrypted dataset; expected a dataset with encryption=off; see: zfs get -r"
                             + " encryption " + pool());
         }
         if (zfs.isThere(dataset, call)) {
-            String whose = isTaken(call) ? "" : ", of an earlier volume of that name";
-            throw new HostException("dataset " + dataset + " is there already" + whose
-                    + "; expected a name that is free on every member; if nobody needs it: zfs destroy -r " + dataset);
+            String whose = isTaken(call) ? "" : ", left by an earlier volume with the same name";
+            throw new HostException("dataset " + dataset + " already exists" + whose
+                    + "; expected a name that is unused on every member; if the dataset is no longer needed, run: zfs destroy -r " + dataset);
         }
         List<String> words = new ArrayList<>(List.of("zfs", "create"));
         Map<String, String> properties = new TreeMap<>(new ZfsFeatures(zfs).aclProperties(parent(), call));
@@ -235,11 +235,11 @@ final class ZfsDataset extends Replicated {
         if (!isMounted()) {
             throw new HostException(
                     there.isPresent()
-                            ? point + " is taken: " + there.get().source() + " is mounted there; expected dataset "
-                                    + dataset + " or nothing: umount " + point
+                            ? point + " is in use: " + there.get().source() + " is mounted there; expected dataset "
+                                    + dataset + " or nothing; run: umount " + point
                             : "dataset " + dataset + " is mounted, but this agent does not see it at " + point
-                                    + "; zfs unmount " + dataset + ", zfs set mountpoint=" + point + " " + dataset
-                                    + "; if its ZFS is zfs-fuse, start both from the same mount namespace");
+                                    + "; run: zfs unmount " + dataset + ", zfs set mountpoint=" + point + " " + dataset
+                                    + "; with zfs-fuse, start zfs-fuse and the agent in the same mount namespace");
         }
     }
 
@@ -332,8 +332,7 @@ final class ZfsDataset extends Replicated {
         }
         List<String> within = children(call);
         if (!within.isEmpty()) {
-            throw new HostException("dataset " + dataset + " has others in it, which nobody would miss only by"
-                    + " mistake: " + String.join(", ", within) + "; zfs rename or zfs destroy them first");
+            throw new HostException("dataset " + dataset + " contains child datasets, which are never deleted automatically: " + String.join(", ", within) + "; move them with zfs rename or remove them with zfs destroy first");
         }
         unmount(call);
         for (Optional<String> clone = clone(call); clone.isPresent(); clone = clone(call)) {
@@ -362,7 +361,7 @@ final class ZfsDataset extends Replicated {
         for (String[] f : zfs.table(
                 2, call, "zfs", "list", "-H", "-r", "-d", "1", "-t", "snapshot", "-o", "name,defer_destroy", of)) {
             if (!f[0].startsWith(of + "@")) {
-                throw new HostException("zfs list has \"" + f[0] + "\" among the snapshots of " + of);
+                throw new HostException("zfs list printed \"" + f[0] + "\" among the snapshots of " + of);
             }
             if (!f[1].equals("on")) {
                 names.add(f[0].substring(of.length() + 1));
@@ -475,8 +474,7 @@ final class ZfsDataset extends Replicated {
     void receive(String name, Source stream, Call call) throws IOException, HostException {
         if (exists(call)) {
             throw new HostException(
-                    "dataset " + dataset + " has what was written here, which a snapshot of another side"
-                            + " would replace; expected a replica: sfo cdp show");
+                    "dataset " + dataset + " contains local writes that a snapshot from the peer would overwrite; expected a replica; run: sfo cdp show");
         }
         Optional<String> last = last(call);
         List<String> words = new ArrayList<>(List.of("zfs", "receive", "-u"));
@@ -495,8 +493,7 @@ final class ZfsDataset extends Replicated {
             boolean changed = last.isPresent() && CHANGED.matcher(said).find();
             throw changed
                     ? new HostException(
-                            "somebody changed the replica " + dataset
-                                    + ", which takes no snapshot before that is undone: zfs rollback -r "
+                            "replica " + dataset + " was modified and cannot receive snapshots until it is rolled back; run: zfs rollback -r "
                                     + at(last.get()) + " (" + said + ")",
                             e)
                     : e;
