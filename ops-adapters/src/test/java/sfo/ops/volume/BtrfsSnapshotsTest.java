@@ -176,13 +176,13 @@ class BtrfsSnapshotsTest extends SnapshotMirrorContract {
         assertThat(b.tank()).doesNotExist();
         Path plain = Files.createDirectory(a.tank().resolveSibling("plain"));
         assertThatThrownBy(() -> a.mirror.adopt(GROUP, a.volume.on(Map.of("a", Volume.SUBVOLUME + plain)), call()))
-                .hasMessageContaining("expected a subvolume that can be written to");
+                .hasMessageContaining("expected a writable subvolume");
         Path outer = a.tank().resolveSibling("outer");
         for (Path each : List.of(outer, outer.resolve("inner"))) {
             exec.need(call(), "btrfs", "subvolume", "create", each.toString());
         }
         assertThatThrownBy(() -> a.mirror.adopt(GROUP, a.volume.on(Map.of("a", Volume.SUBVOLUME + outer)), call()))
-                .hasMessageContaining("has subvolumes in it")
+                .hasMessageContaining("contains nested subvolumes")
                 .hasMessageContaining("outer/inner");
     }
 

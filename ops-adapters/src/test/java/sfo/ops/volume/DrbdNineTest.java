@@ -245,7 +245,7 @@ class DrbdNineTest {
     @Test
     void cleanupAfterARefusedCreateLeavesTheResourceInUse() throws Exception {
         events = events.replace("r0 role:Secondary", "r0 role:Primary");
-        assertThatThrownBy(this::create).hasMessageContaining("is primary here already");
+        assertThatThrownBy(this::create).hasMessageContaining("is already primary");
         mirror.destroy("g1", VOLUME, call());
         assertThat(changes).isEmpty();
         MirrorState state = mirror.state("g1", VOLUME, call());
@@ -256,7 +256,7 @@ class DrbdNineTest {
     @Test
     void unreplicatedWritesCanBeRestoredButNotMadeAReplica() throws Exception {
         bitmapUuid = "BCE9";
-        assertThatThrownBy(this::create).hasMessageContaining("has writes here");
+        assertThatThrownBy(this::create).hasMessageContaining("has local writes");
         mirror.adopt("g1", VOLUME, call());
         promote();
         assertThat(changes).containsExactly("disconnect --force r0:b", "primary r0");

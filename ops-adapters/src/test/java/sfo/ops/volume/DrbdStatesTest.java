@@ -78,15 +78,15 @@ class DrbdStatesTest {
         assertThat(unfit(EQUAL, false, false)).isEmpty();
         assertThat(unfit(PRIMARY, true, false)).isEmpty();
         assertThat(unfit(PRIMARY, false, false))
-                .hasValueSatisfying(why -> assertThat(why).contains("is primary here already", "drbdadm secondary r0"));
+                .hasValueSatisfying(why -> assertThat(why).contains("is already primary", "drbdadm secondary r0"));
         assertThat(unfit(SPLIT, false, true))
                 .hasValueSatisfying(why -> assertThat(why)
                         .contains(
-                                "writes here that its other side lacks", "drbdadm adjust r0", "--discard-my-data r0"));
+                                "has local writes", "drbdadm adjust r0", "--discard-my-data r0"));
         String made = said("Secondary", "Connected role:Secondary", "Inconsistent", "Established", "Inconsistent", 0);
         assertThat(unfit(made, true, false))
                 .hasValueSatisfying(
-                        why -> assertThat(why).contains("no side with good data yet", "drbdadm primary --force r0"));
+                        why -> assertThat(why).contains("Inconsistent on both appliances", "drbdadm primary --force r0"));
     }
 
     @Test

@@ -85,20 +85,20 @@ class FoundStorageTest {
                                 1 << 20,
                                 "",
                                 "Primary, UpToDate, StandAlone",
-                                "it is in use here: unmount it, then drbdadm secondary web-2"),
+                                "the resource is in use on this appliance; unmount it, then run: drbdadm secondary web-2"),
                         new FoundView(
                                 "drbd:web-3",
                                 1 << 20,
                                 "",
                                 "Secondary, UpToDate, StandAlone",
-                                "it has several volumes; expected a resource of one"),
-                        new FoundView("drbd:web-4", 0, "", "down", "it is not up, and tells no size: drbdadm up web-4"),
+                                "the resource has several volumes; expected exactly one"),
+                        new FoundView("drbd:web-4", 0, "", "down", "the resource is down, so its size is unknown; run: drbdadm up web-4"),
                         new FoundView(
                                 "drbd:web-5",
                                 1 << 20,
                                 "",
                                 "Secondary, UpToDate, StandAlone",
-                                "its two sides are not equal, or not connected: drbdadm adjust web-5"));
+                                "the replicas are out of sync or disconnected; run: drbdadm adjust web-5"));
         assertThat(of("zpool:", found).found())
                 .extracting(FoundView::name, FoundView::bytes, FoundView::state)
                 .containsExactly(tuple("zpool:tank", 3L << 29, "online"));
@@ -110,7 +110,7 @@ class FoundStorageTest {
                 found("'drbdadm sh-resources') sleep 1000 ;;\n" + POOLS, Call.within(Duration.ofSeconds(3)));
         // which of them says so depends on how long the machine takes to end it
         assertThat(of("drbd:", found).trouble())
-                .containsPattern("time ran out while running .*drbdadm sh-resources|no answer in time.* grep drbd");
+                .containsPattern("time ran out while running .*drbdadm sh-resources|timed out.* grep drbd");
         assertThat(of("zpool:", found).found()).hasSize(1);
     }
 
@@ -124,7 +124,7 @@ class FoundStorageTest {
                 'drbdadm sh-resources') echo 'r0.res:1: Parse error' >&2; exit 10 ;;
                 'zpool list'*) echo 'no pools available' ;;
                 """, call());
-        assertThat(of("drbd:", found).trouble()).contains("ended with 10: r0.res:1: Parse error");
+        assertThat(of("drbd:", found).trouble()).contains("exited with 10: r0.res:1: Parse error");
         assertThat(of("zpool:", found)).isEqualTo(new StorageView("zpool:", List.of(), ""));
         found = found("'drbdadm sh-resources') echo r0 ;;\n'drbdsetup'*) echo 'exists device disk' ;;\n", call());
         assertThat(of("drbd:", found).found()).extracting(FoundView::state).containsExactly("down");

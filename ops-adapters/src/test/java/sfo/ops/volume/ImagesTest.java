@@ -204,7 +204,7 @@ class ImagesTest {
                 "-l",
                 String.valueOf(most),
                 own().resolve("full").toString());
-        assertThatThrownBy(() -> snapshots().take("nightly-3", call())).hasMessageContaining("no room for a snapshot");
+        assertThatThrownBy(() -> snapshots().take("nightly-3", call())).hasMessageContaining("not enough space");
         assertThat(own()).isDirectoryNotContaining("glob:**nightly-3*");
         MirrorRig.write(rig.a.point().resolve("data/more"), 1);
     }
@@ -216,7 +216,7 @@ class ImagesTest {
         exec.need(call(), "fsfreeze", "--freeze", point);
         try {
             assertThatThrownBy(() -> snapshots().take("one", call()))
-                    .hasMessageContaining("somebody else has it frozen");
+                    .hasMessageContaining("fsfreeze --unfreeze");
         } finally {
             exec.need(call(), "fsfreeze", "--unfreeze", point); // refused where it is not frozen
         }

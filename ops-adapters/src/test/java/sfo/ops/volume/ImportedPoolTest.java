@@ -198,7 +198,7 @@ class ImportedPoolTest extends CommandsContract<ImportedPool> {
         Facts before = pools.inspect(resource(), call());
         assertThat(before.get("mounted")).isEqualTo("another: pool " + POOL + " with guid " + guid);
         assertThatThrownBy(() -> pools.apply(resource(), call()))
-                .hasMessageContaining("another pool of the name " + POOL)
+                .hasMessageContaining("another pool named " + POOL)
                 .hasMessageContaining(guid)
                 .hasMessageContaining("zpool export " + POOL);
         pools.revert(resource(), before, call());
@@ -216,7 +216,7 @@ class ImportedPoolTest extends CommandsContract<ImportedPool> {
         rig.a.demote(volume, claim(1, "a"));
         rig.a.mirror.destroy(GROUP, volume, call());
         assertThatThrownBy(() -> rig.a.mirror.create(GROUP, second, call()))
-                .hasMessageContaining("another pool of the name " + POOL);
+                .hasMessageContaining("another pool named " + POOL);
         zfs("zpool", "export", POOL);
         rig.a.mirror.create(GROUP, second, call());
     }
@@ -235,7 +235,7 @@ class ImportedPoolTest extends CommandsContract<ImportedPool> {
 
         said.clear();
         assertThatThrownBy(() -> pools.apply(resource(claim(1, "b")), new Call("", call().deadlineNanos(), said::add)))
-                .hasMessageContaining("higher than 1-b");
+                .hasMessageContaining("lower claim 1-b");
         assertThat(said).isEmpty();
         assertThat(rig.a.zfs().pools(call())).isEmpty();
         assertThatThrownBy(() -> pools.apply(resource(claim(2, "b")), call())).hasMessageContaining("sfo resolve");

@@ -108,7 +108,7 @@ class IscsiSessionsTest {
     void whatItSaysIsTold() throws Exception {
         IscsiSessions refused = answering("echo 'initiator reported error (24 - iSCSI login failed)' >&2; exit 24");
         assertThatThrownBy(() -> refused.begin(first, call()))
-                .hasMessageContaining("ended with 24: initiator reported error");
+                .hasMessageContaining("exited with 24: initiator reported error");
         IscsiSessions hung = answering("sleep 1000");
         assertThatThrownBy(() -> hung.begin(first, Call.within(Duration.ofMillis(300))))
                 .hasMessageContaining("time ran out");

@@ -123,7 +123,7 @@ class MirrorLinkTest {
             rig.b.mirror.targetSynced(GROUP, volume, FIRST, rig.a.state(volume).link(), call());
             return 0;
         });
-        assertThat(rig.a.state(volume).detail()).doesNotContain("broke");
+        assertThat(rig.a.state(volume).detail()).doesNotContain("failed");
 
         appender.finish();
         rig.a.unmount(volume, FIRST);
@@ -316,10 +316,10 @@ class MirrorLinkTest {
         rig.serving(volume, FIRST);
         Target old = rig.b.in(() -> rig.b.mirror.openTarget(GROUP, volume, FIRST, true, call()));
         rig.b.promote(volume, SECOND);
-        assertThatThrownBy(() -> rig.b.promote(volume, FIRST)).hasMessageContaining("higher than 1-a");
+        assertThatThrownBy(() -> rig.b.promote(volume, FIRST)).hasMessageContaining("lower claim 1-a");
         rig.b.demote(volume, SECOND);
         assertThatThrownBy(() -> rig.b.in(() -> rig.b.mirror.openTarget(GROUP, volume, FIRST, false, call())))
-                .hasMessageContaining("higher than 1-a");
+                .hasMessageContaining("lower claim 1-a");
         assertThatThrownBy(() -> rig.b.promote(volume, claim(2, "a"))).hasMessageContaining("sfo resolve");
         rig.b.in(() -> rig.b.mirror.openTarget(GROUP, volume, THIRD, false, call()));
         assertThatThrownBy(() -> rig.a.in(() -> {
@@ -415,7 +415,7 @@ class MirrorLinkTest {
         int then = appender.acknowledged();
         Awaitility.await().atMost(Duration.ofSeconds(20)).until(() -> appender.acknowledged() > then + 20);
         rig.b.await(volume, Sync.LOST);
-        assertThatThrownBy(() -> rig.begin(rig.a, rig.b, volume, FIRST)).hasMessageContaining("went on alone");
+        assertThatThrownBy(() -> rig.begin(rig.a, rig.b, volume, FIRST)).hasMessageContaining("has been standalone");
         assertThat(rig.b.state(volume).sync()).isIn(Sync.LOST, Sync.INCONSISTENT);
         rig.b.in(() -> {
             rig.b.mirror.closeTarget(GROUP, volume, false, call());
@@ -562,7 +562,7 @@ class MirrorLinkTest {
             return 0;
         });
         assertThat(asked.await(30, TimeUnit.SECONDS)).isTrue();
-        assertThat(rig.b.state(volume).detail()).contains("compares both sides: 0 %");
+        assertThat(rig.b.state(volume).detail()).contains("comparing with the replica: 0 %");
         assertThat(rig.a.state(volume).sync()).isEqualTo(Sync.INCONSISTENT);
         rig.b.in(() -> {
             rig.b.mirror.disconnect(GROUP, volume, call());
@@ -625,7 +625,7 @@ class MirrorLinkTest {
         rig.a.restartAgent();
         assertThat(rig.a.state(volume).detail()).contains(kept.toString());
         Files.delete(kept);
-        assertThat(rig.a.state(volume).detail()).doesNotContain("kept");
+        assertThat(rig.a.state(volume).detail()).doesNotContain("kept", "split-brain copy");
     }
 
     @Test

@@ -111,7 +111,7 @@ class MountedVolumeTest extends CommandsContract<MountedVolume> {
         adapter().apply(resource(), call());
         adapter().revert(resource(), before, call());
         assertThatThrownBy(() -> adapter().apply(resource(claim(1, "b")), call()))
-                .hasMessageContaining("higher than 1-b");
+                .hasMessageContaining("lower claim 1-b");
         assertThat(Mounts.at(Path.of(resource().mountPoint()))).isEmpty();
         assertThatThrownBy(() -> adapter().apply(resource(claim(2, "b")), call()))
                 .hasMessageContaining("sfo resolve");

@@ -134,7 +134,7 @@ class NbdDevicesTest {
                 assertThat(export.flags() & KNOWS_DURABLE_WRITES).isNotZero();
             }
             try (KernelSocket client = KernelSocket.unix(socket)) {
-                assertThatThrownBy(() -> NbdDevices.hello(client, "another")).hasMessageContaining("it ended after 0");
+                assertThatThrownBy(() -> NbdDevices.hello(client, "another")).hasMessageContaining("closed after 0");
             }
         } finally {
             daemon.end(call);
@@ -142,6 +142,6 @@ class NbdDevicesTest {
         // a process that has ended closes its sockets a moment later
         await().untilAsserted(
                         () -> assertThatThrownBy(() -> KernelSocket.unix(socket).close())
-                                .hasMessageContaining("nobody listens at " + socket));
+                                .hasMessageContaining("cannot connect to " + socket));
     }
 }

@@ -195,7 +195,7 @@ class OneInstantTest {
         rig.b.await(TABLES, Sync.LOST);
         long log = survives(LOG);
         assertThatThrownBy(() -> rig.begin(rig.a, rig.b, TABLES, FIRST))
-                .hasMessageContaining("volume tables waits up to 60 s for volume log");
+                .hasMessageContaining("volume tables is waiting up to 60 s for volume log");
         assertThat(rig.b.state(TABLES).sync()).isEqualTo(Sync.LOST);
         assertThat(log - survives(TABLES)).isBetween(0L, 1L);
 

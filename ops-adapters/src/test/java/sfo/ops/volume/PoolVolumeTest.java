@@ -202,10 +202,10 @@ class PoolVolumeTest {
     @Test
     void aDestinationThatIsNotThereOrInTheSamePoolIsRefused() throws Exception {
         Destination same = Destination.parse("zfs:///g1.tank/copy");
-        assertThatThrownBy(() -> volume.check(same, call())).hasMessageContaining("of another pool than g1.tank");
+        assertThatThrownBy(() -> volume.check(same, call())).hasMessageContaining("outside pool g1.tank");
         Destination none = Destination.parse("zfs:///nowhere/copy");
         assertThatThrownBy(() -> volume.check(none, call()))
-                .hasMessageContaining("no dataset nowhere here")
+                .hasMessageContaining("dataset nowhere does not exist")
                 .hasMessageContaining("zfs create -p nowhere");
         zfs("zpool", "export", "back");
         volume.take("s1", call());

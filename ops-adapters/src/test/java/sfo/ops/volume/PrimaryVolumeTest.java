@@ -118,7 +118,7 @@ class PrimaryVolumeTest extends CommandsContract<PrimaryVolume> {
     @Test
     void whatWasDestroyedLeavesNothing() throws Exception {
         rig.b.promote(volume, claim(2, "b"));
-        assertThatThrownBy(() -> rig.b.mirror.destroy(GROUP, volume, call())).hasMessageContaining("is primary here");
+        assertThatThrownBy(() -> rig.b.mirror.destroy(GROUP, volume, call())).hasMessageContaining("is primary on this appliance");
         rig.b.demote(volume, claim(2, "b"));
         rig.b.mirror.destroy(GROUP, volume, call());
         rig.b.mirror.destroy(GROUP, volume, call());
@@ -140,7 +140,7 @@ class PrimaryVolumeTest extends CommandsContract<PrimaryVolume> {
                     .isTrue();
             assertThatThrownBy(
                             () -> rig.a.in(() -> rig.a.mirror.openTarget(GROUP, volume, claim(2, "b"), false, call())))
-                    .hasMessageContaining(rig.image("a") + ", is used by this host itself, past its mirror")
+                    .hasMessageContaining(rig.image("a") + ", is in use by this host")
                     .hasMessageContaining("/etc/fstab");
         } finally {
             Mounts.unmount(rig.exec, own, call());

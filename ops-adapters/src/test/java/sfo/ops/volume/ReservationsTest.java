@@ -153,7 +153,7 @@ class ReservationsTest {
         MirrorState lost = a.state(GROUP, volume, call());
         assertThat(lost.role()).isEqualTo(Role.PRIMARY);
         assertThat(lost.sync()).isEqualTo(Sync.FAILED);
-        assertThat(lost.detail()).contains("is reserved by claim 2", "takes no writes of this host");
+        assertThat(lost.detail()).contains("is reserved by claim 2", "rejects writes from this host");
         assertThatThrownBy(() -> a.apply(first, call()))
                 .hasMessageContaining("claim 2")
                 .hasMessageContaining("not lower");
@@ -179,11 +179,11 @@ class ReservationsTest {
         assertThat(reserved()).isEqualTo("b");
         assertThat(registered("b")).isEqualTo(key(claim(2, "b")).released().toString());
 
-        assertThat(a.state(GROUP, volume, call()).detail()).contains("a claim that was given up");
+        assertThat(a.state(GROUP, volume, call()).detail()).contains("a released claim");
         PrimaryVolume third = under(claim(3, "a"));
         Facts before = a.inspect(third, call());
         for (PrimaryVolume again : List.of(first, third)) {
-            assertThatThrownBy(() -> a.apply(again, call())).hasMessageContaining("has to be released first");
+            assertThatThrownBy(() -> a.apply(again, call())).hasMessageContaining("must be released first");
         }
         a.revert(third, before, call());
         assertThat(folder.resolve("disk/key-a")).doesNotExist();
@@ -250,7 +250,7 @@ class ReservationsTest {
         SharedDisk b = host("b", answering("b", "exit 5"));
         PrimaryVolume second = under(claim(2, "b"));
         assertThatThrownBy(() -> b.apply(second.withGuard(true), call()))
-                .hasMessageContaining("does not any more: the disk has no persistent reservations");
+                .hasMessageContainingAll("can no longer block writes", "does not support persistent reservations");
         assertThat(b.inspect(second, call()).get("role")).isEqualTo("replica");
         b.apply(second, call());
         assertThat(b.inspect(second, call()).get("role")).isEqualTo("primary");
@@ -304,7 +304,7 @@ class ReservationsTest {
         Files.writeString(folder.resolve("disk/key-x"), "0x123abc");
         Files.writeString(folder.resolve("disk/holder"), "x");
         assertThat(b.state(GROUP, volume, call()).detail()).contains("key 0x123abc", "--clear --param-rk=1 " + device);
-        assertThatThrownBy(() -> b.apply(under(claim(2, "b")), call())).hasMessageContaining("none of this volume's");
+        assertThatThrownBy(() -> b.apply(under(claim(2, "b")), call())).hasMessageContaining("does not belong to this volume");
         assertThat(folder.resolve("disk/key-b")).doesNotExist();
         assertThat(reserved()).isEqualTo("x");
     }
@@ -347,18 +347,18 @@ class ReservationsTest {
                 .hasMessageContaining("time ran out");
         assertThatThrownBy(
                         () -> answering("a", "echo 'medium error' >&2; exit 3").lacking(device, call()))
-                .hasMessageContaining("ended with 3: medium error");
+                .hasMessageContaining("exited with 3: medium error");
     }
 
     @Test
     void disksThatKeepNobodyOut() throws Exception {
         for (int code : List.of(5, 9, 72, 75)) {
             assertThat(answering("a", "exit " + code).lacking(device, call()))
-                    .contains("the disk has no persistent reservations (SCSI-3)");
+                    .contains("the disk does not support persistent reservations (SCSI-3)");
         }
         assertThat(answering("a", "echo '  Persist Through Power Loss Capable(PTPL_C): 0'")
                         .lacking(device, call()))
-                .hasValueSatisfying(why -> assertThat(why).contains("loses its power"));
+                .hasValueSatisfying(why -> assertThat(why).contains("power loss"));
         assertThat(answering("a", DISK).lacking(Path.of("/dev/dm-3"), call())).isPresent();
         Files.createFile(Files.createDirectories(folder.resolve("blocks/sda1")).resolve("partition"));
         assertThat(answering("a", DISK).lacking(Path.of("/dev/sda1"), call()))
@@ -371,6 +371,6 @@ class ReservationsTest {
     void whatIsNoScsiDiskKeepsNobodyOut() throws Exception {
         assumeTrue(Reservations.lacks().isEmpty(), "skipped: no sg_persist");
         assertThat(new Reservations(new Exec()).lacking(device, call()))
-                .contains("the disk has no persistent reservations (SCSI-3)");
+                .contains("the disk does not support persistent reservations (SCSI-3)");
     }
 }

@@ -118,8 +118,8 @@ class SharedDiskTest extends CommandsContract<PrimaryVolume> {
         a.openTarget(GROUP, volume, claim(2, "b"), true, call());
         b.apply(resource(), call());
         assertIs(state(b), Role.PRIMARY, Sync.REPLICATING);
-        assertThatThrownBy(() -> a.apply(mine, call())).hasMessageContaining("higher than 1-a");
-        assertThatThrownBy(() -> b.destroy(GROUP, volume, call())).hasMessageContaining("is primary here");
+        assertThatThrownBy(() -> a.apply(mine, call())).hasMessageContaining("lower claim 1-a");
+        assertThatThrownBy(() -> b.destroy(GROUP, volume, call())).hasMessageContaining("is primary on this appliance");
         a.destroy(GROUP, volume, call());
         assertThat(device).exists();
     }
@@ -137,7 +137,7 @@ class SharedDiskTest extends CommandsContract<PrimaryVolume> {
             Files.writeString(folder.resolve("mounted/data/file"), "kept");
             assertThat(mounts.holds(here, mounts.inspect(here, call()))).isTrue();
             assertThatThrownBy(() -> b.apply(resource(), call()))
-                    .hasMessageContaining(device + ", is used by this host itself");
+                    .hasMessageContaining(device + ", is in use by this host");
         } finally {
             mounts.revert(here, before, call());
         }
@@ -167,8 +167,8 @@ class SharedDiskTest extends CommandsContract<PrimaryVolume> {
     void aDeviceThatIsNotThereIsNamed() throws Exception {
         Files.delete(device);
         assertIs(state(b), Role.IDLE, Sync.FAILED);
-        assertThat(state(b).detail()).contains("by-id is not there");
+        assertThat(state(b).detail()).contains("by-id does not exist");
         b.destroy(GROUP, volume, call());
-        assertThatThrownBy(() -> b.create(GROUP, volume, call())).hasMessageContaining("by-id is not there");
+        assertThatThrownBy(() -> b.create(GROUP, volume, call())).hasMessageContaining("by-id does not exist");
     }
 }

@@ -371,13 +371,13 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         link(b, a, SECOND);
         assertThat(a.pool.has("of-b", b.tank().resolve("of-b"))).isTrue();
         String name = "tank.kept-" + FIRST.tag();
-        assertThat(a.state().detail()).contains("former content is kept in ", name);
+        assertThat(a.state().detail()).contains("split-brain copy saved in ", name);
         Path kept = a.pool.kept(name);
         assertThat(kept.resolve("late")).exists();
         assertThatThrownBy(() -> Files.createFile(kept.resolve("more"))).hasMessageContaining("Read-only");
         assertThatThrownBy(() -> a.mirror.openTarget(GROUP, a.volume, FIRST, false, call()))
-                .hasMessageContaining("higher than 1-a");
-        assertThatThrownBy(() -> a.promote(FIRST)).hasMessageContaining("higher than 1-a");
+                .hasMessageContaining("lower claim 1-a");
+        assertThatThrownBy(() -> a.promote(FIRST)).hasMessageContaining("lower claim 1-a");
 
         b.write("last-of-b", 1);
         b.release(SECOND);
@@ -409,7 +409,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         assertThat(b.pool.has("first", a.tank().resolve("first"))).isTrue();
         link(a, b, FIRST);
         awaitSame("large");
-        assertThat(b.state().detail()).startsWith("by snapshots");
+        assertThat(b.state().detail()).startsWith("replicated by snapshots");
     }
 
     @Test
@@ -418,7 +418,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         Target guessed = new Target(target.volume(), target.host(), target.port(), target.export() + "0");
         a.mirror.connect(GROUP, a.volume, FIRST, guessed, false, Mirror.OtherSide.EQUAL, call());
         a.await(Role.PRIMARY, Sync.SOLO);
-        assertThat(a.state().detail()).contains("refuses: there is no export " + guessed.export());
+        assertThat(a.state().detail()).contains("refused the request: export " + guessed.export() + " does not exist");
     }
 
     @Test
@@ -439,8 +439,8 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         Files.delete(b.records().resolve(GROUP).resolve("tank.json"));
         b.mirror = b.agent();
         assertThatThrownBy(() -> b.mirror.create(GROUP, b.volume, call()))
-                .hasMessageContaining("of an earlier volume")
-                .hasMessageContaining("if nobody needs");
+                .hasMessageContaining("an earlier volume")
+                .hasMessageContaining("no longer needed");
     }
 
     @Test
@@ -465,7 +465,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         b.mirror.of(GROUP, b.volume).take(List.of(), call());
         b.mirror.of(GROUP, b.volume).finish(unfinished(b), call());
         assertThatThrownBy(() -> b.mirror.mirrored().apply(new MirroredVolume(GROUP, b.volume, SECOND, target), call()))
-                .hasMessageContaining("not what was handed over");
+                .hasMessageContaining("must match after a switchover");
     }
 
     /** As after a pool that forgot its last moments. */
@@ -508,7 +508,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         assertThat(a.point().resolve("data")).isDirectory();
         assertThat(a.point().resolve("first")).hasSameBinaryContentAs(a.tank().resolve("first"));
         MountedVolume stale = new MountedVolume(GROUP, a.volume, a.point().toString(), claim(0, "a"));
-        assertThatThrownBy(() -> a.mounts.apply(stale, call())).hasMessageContaining("higher than 0-a");
+        assertThatThrownBy(() -> a.mounts.apply(stale, call())).hasMessageContaining("lower claim 0-a");
         a.mounts.revert(mounted, before, call());
         assertThat(a.mounts.inspect(mounted, call())).isEqualTo(before);
         assertThat(a.point()).doesNotExist();
@@ -529,7 +529,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         b.mirror.destroy(GROUP, b.volume, call());
         b.mirror.create(GROUP, b.volume, call());
         assertThatThrownBy(() -> b.mirror.create("other", b.volume, call()))
-                .hasMessageContaining("is the place of volume " + GROUP + "/tank")
+                .hasMessageContaining("is already used by volume " + GROUP + "/tank")
                 .hasMessageContaining("rm ");
         b.mirror.create(GROUP, b.volume.on(Map.of("b", b.pool.backing("elsewhere"))), call());
         b.mirror.create("other", b.volume, call());
@@ -541,8 +541,8 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         b.mirror.destroy(GROUP, b.volume, call());
         b.mirror.create(GROUP, b.volume, call());
         Path own = Files.writeString(b.pool.replace(), "of the operator");
-        assertThatThrownBy(() -> b.mirror.create(GROUP, b.volume, call())).hasMessageContaining("is there already");
-        assertThatThrownBy(() -> b.promote(SECOND)).hasMessageContaining("is there already");
+        assertThatThrownBy(() -> b.mirror.create(GROUP, b.volume, call())).hasMessageContaining("already exists");
+        assertThatThrownBy(() -> b.promote(SECOND)).hasMessageContaining("already exists");
         b.mirror.destroy(GROUP, b.volume, call());
         assertThat(own).hasContent("of the operator");
     }
@@ -559,12 +559,12 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         }
         a.pool.leave();
         assertThat(a.state().sync()).isEqualTo(Sync.SOLO);
-        assertThat(a.state().detail()).contains("its pool is not there");
+        assertThat(a.state().detail()).containsPattern("pool is not (mounted|imported)");
     }
 
     @Test
     void itIsRemovedWithItsSnapshotsAndNothingElse() throws Exception {
-        assertThatThrownBy(() -> a.mirror.destroy(GROUP, a.volume, call())).hasMessageContaining("is primary here");
+        assertThatThrownBy(() -> a.mirror.destroy(GROUP, a.volume, call())).hasMessageContaining("is primary on this appliance");
         a.pool.fill(10);
         a.release(FIRST);
         List<String> others = a.pool.others();
@@ -575,7 +575,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         assertThat(a.pool.others()).isEqualTo(others).hasSize(1);
         assertThat(b.pool.others()).isEmpty();
         b.pool.replace();
-        assertThatThrownBy(() -> b.mirror.create(GROUP, b.volume, call())).hasMessageContaining("is there already");
+        assertThatThrownBy(() -> b.mirror.create(GROUP, b.volume, call())).hasMessageContaining("already exists");
     }
 
     @Test

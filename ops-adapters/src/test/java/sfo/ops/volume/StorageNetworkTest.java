@@ -124,7 +124,7 @@ class StorageNetworkTest {
         exportAsAnOlderAgentDid(target);
         assertThatThrownBy(() -> connect(target))
                 .hasMessageContaining("cannot connect to " + rig.b.address)
-                .hasMessageContaining("it speaks no TLS");
+                .hasMessageContaining("older agent without TLS");
 
         rig.mirror(rig.a, rig.b, volume, FIRST);
     }

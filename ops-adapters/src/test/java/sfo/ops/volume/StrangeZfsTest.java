@@ -79,7 +79,7 @@ class StrangeZfsTest {
         assertThatThrownBy(() -> silent.inspect(resource, call())).hasMessageContaining("cannot be auto-loaded");
         if (Exec.find("zpool").isPresent()) {
             assertThat(silent.lacks())
-                    .anyMatch(lack -> lack.what().contains("a ZFS that answers")
+                    .anyMatch(lack -> lack.what().contains("a working ZFS")
                             && lack.what().contains("cannot be auto-loaded")
                             && lack.mend().contains("modprobe zfs"));
         }
@@ -106,7 +106,7 @@ class StrangeZfsTest {
         }
         assertThat(imports()).isEmpty();
         PoolImport unlabelled = answering("'zdb -l'*) echo 'failed to unpack label 0' >&2; exit 2 ;;\n");
-        assertThatThrownBy(() -> unlabelled.apply(resource, call())).hasMessageContaining("no ZFS pool is on");
+        assertThatThrownBy(() -> unlabelled.apply(resource, call())).hasMessageContaining("found no ZFS pool on");
     }
 
     @Test
@@ -129,7 +129,7 @@ class StrangeZfsTest {
                 + " (hostid: 0x7f0101)\\nExport the pool on the other system\\n' >&2; exit 1 ;;\n");
         assertThatThrownBy(() -> active.apply(resource, call()))
                 .hasMessageContaining("0x7f0101")
-                .hasMessageContaining("multihost is on")
+                .hasMessageContaining("multihost=on")
                 .hasMessageContaining("zhack mmp reclaim g1.tank");
         PoolImport nameless = answering(NONE_IMPORTED + "'zpool import'*) echo \"Cannot import: pool has the multihost"
                 + " property on and the system's hostid is not set.\" >&2; exit 1 ;;\n");

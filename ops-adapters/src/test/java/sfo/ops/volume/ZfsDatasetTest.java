@@ -125,11 +125,11 @@ class ZfsDatasetTest {
     @Test
     void whereItCannotBeMadeIsSaidBefore() throws Exception {
         assertThatThrownBy(() -> dataset("vault/home").prepare(call()))
-                .hasMessageContaining("no dataset vault")
+                .hasMessageContaining("parent dataset vault")
                 .hasMessageContaining("zpool import");
         assertThat(dataset("vault/home").look(call()).missing()).contains("zpool import vault");
         zfs("zfs", "create", HOME);
-        assertThatThrownBy(() -> home.prepare(call())).hasMessageContaining("is there already;");
+        assertThatThrownBy(() -> home.prepare(call())).hasMessageContaining("already exists;");
         zfs.needFree(call(), "zpool", "destroy", "tank");
         zfs("zpool", "create", "-o", "version=17", "-m", "none", "tank", disk().toString());
         assertThatThrownBy(() -> home.prepare(call()))
@@ -158,7 +158,7 @@ class ZfsDatasetTest {
         zfs.needFree(call(), "zfs", "mount", "-o", "ro", HOME);
         assertThat(home.exists(call())).isTrue();
         assertThatThrownBy(() -> home.receive("00000002-ab", nothing -> {}, call()))
-                .hasMessageContaining("has what was written here");
+                .hasMessageContaining("contains local writes");
         home.open(call());
         assertThat(Files.writeString(point().resolve("later"), "later")).exists();
 
@@ -328,7 +328,7 @@ class ZfsDatasetTest {
         Optional<String> common = primary.last(call());
         String back = "zfs rollback -r " + HOME + "@sfo-" + common.orElseThrow();
         assertThatThrownBy(() -> receive(primary, common))
-                .hasMessageContaining("somebody changed the replica " + HOME)
+                .hasMessageContaining("replica " + HOME + " was modified")
                 .hasMessageContaining(back);
         zfs.needFree(call(), back.split(" "));
         primary.removeUnfinished(call());
@@ -356,11 +356,11 @@ class ZfsDatasetTest {
         MirrorState slow = side.state(home, Duration.ZERO, Call.within(Duration.ofMillis(300)));
         daemon.pause(false);
         assertThat(slow.sync()).isEqualTo(Sync.LOST);
-        assertThat(slow.detail()).contains("not known", "time ran out");
+        assertThat(slow.detail()).contains("cannot inspect the volume", "time ran out");
         assertThat(side.state(home, Duration.ZERO, call()).detail()).isEmpty();
         daemon.kill();
         MirrorState gone = side.state(home, Duration.ZERO, call());
         assertThat(gone.sync()).isEqualTo(Sync.FAILED);
-        assertThat(gone.detail()).contains("cannot be asked");
+        assertThat(gone.detail()).contains("cannot query");
     }
 }

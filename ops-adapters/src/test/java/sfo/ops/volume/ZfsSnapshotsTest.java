@@ -196,7 +196,7 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
         assertThat(a.mirror.primary().holds(primary, a.mirror.primary().inspect(primary, call())))
                 .isFalse();
         MountedVolume mounted = new MountedVolume(GROUP, a.volume, a.point().toString(), FIRST);
-        assertThatThrownBy(() -> a.mounts.apply(mounted, call())).hasMessageContaining("is a mere folder");
+        assertThatThrownBy(() -> a.mounts.apply(mounted, call())).hasMessageContaining("is a plain directory");
         a.promote(FIRST);
         assertThat(a.mirror.primary().holds(primary, a.mirror.primary().inspect(primary, call())))
                 .isTrue();
