@@ -3,7 +3,7 @@ package sfo.agent.control;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The forms of NMC, rewritten to the same verbs by today's names. A pure function over words. */
+/** Rewrites NMC command syntax and {@code --version} to the equivalent subcommand. Has no side effects. */
 final class Aliases {
     /** {@code NAME} stands for one word that is no option; what follows a pattern is kept. The first match counts. */
     private record Form(List<String> pattern, List<String> verb) {
@@ -13,6 +13,8 @@ final class Aliases {
     }
 
     private static final List<Form> FORMS = new ArrayList<>(List.of(
+            Form.of("--version", "version"),
+            Form.of("-V", "version"),
             Form.of("create group simple-failover", "group create"),
             Form.of("setup group simple-failover NAME undo-failover", "undo NAME"),
             Form.of("setup group simple-failover NAME failover", "failover NAME"),
@@ -49,7 +51,7 @@ final class Aliases {
 
     private Aliases() {}
 
-    /** The same words if they are no form of NMC. */
+    /** Returns the arguments unchanged if no form matches. */
     static List<String> rewrite(List<String> words) {
         for (Form form : FORMS) {
             if (matches(form.pattern(), words)) {

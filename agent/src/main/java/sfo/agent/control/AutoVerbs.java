@@ -27,7 +27,7 @@ import sfo.protocol.model.ServiceRun;
 
 @Command(
         name = "auto",
-        description = "Auto-services: what whoever holds a group does with its volumes, by a schedule.",
+        description = "Manage auto-services: scheduled snapshot, scrub, sync and tiering jobs that run on the active appliance.",
         subcommands = {
             AutoVerbs.ListVerb.class,
             AutoVerbs.Show.class,
@@ -43,25 +43,26 @@ final class AutoVerbs extends Menu {
         @Option(
                 names = "--snap",
                 description =
-                        "Read-only snapshots of the volume (btrfs: in .snapshots at its root; ZFS: of the pool; others,"
-                                + " on our own mirror: images beside the volume's own).")
+                        "Snapshot service: takes read-only snapshots of the volume. They are stored in .snapshots at the"
+ + " volume's root (btrfs), in the pool (ZFS), or as images next to the volume's image (other file"
+ + " systems on the built-in mirror).")
         boolean snap;
 
         @Option(
                 names = "--scrub",
                 description =
-                        "All data read: compared with its checksums (btrfs, ZFS), and both sides of the mirror with one"
-                                + " another.")
+                        "Scrub service: reads all data, verifies its checksums (btrfs, ZFS) and compares the mirror's replicas.")
         boolean scrub;
 
         @Option(
                 names = "--sync",
-                description = "A copy elsewhere made equal to it, by rsync, or by streams of btrfs or ZFS.")
+                description = "Sync service: keeps a copy at another location up to date, using rsync or btrfs or ZFS send streams.")
         boolean sync;
 
         @Option(
                 names = "--tier",
-                description = "Files that fit moved elsewhere: copied, compared by checksum, then removed here.")
+                description = "Tiering service: moves matching files to another location. Each file is copied, verified by"
+ + " checksum and then deleted from the volume.")
         boolean tier;
 
         List<Kind> chosen() {
@@ -86,7 +87,7 @@ final class AutoVerbs extends Menu {
         @Parameters(
                 arity = "1..2",
                 paramLabel = "[GROUP] NAME",
-                description = "The auto-service; its name alone where only one group has it.")
+                description = "The auto-service. GROUP can be omitted if only one group has a service of this name.")
         List<String> words = new ArrayList<>();
 
         final ServiceView found() {
@@ -116,8 +117,10 @@ final class AutoVerbs extends Menu {
     @Command(
             name = "create",
             description = {
-                "Let a service run by a schedule; made on the holder. It travels with the group: whoever holds it goes on with it.",
-                "Two never run on one volume at once. What was missed, in a failover or a pause, runs once."
+                "Create a scheduled auto-service.",
+"Run this command on the active appliance. The service fails over with the group.",
+                "Only one service runs on a volume at a time. Runs missed during a failover or a pause are made"
+ + " up by a single run."
             },
             footer = {
                 "",
@@ -133,13 +136,13 @@ final class AutoVerbs extends Menu {
         @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
         String group = "";
 
-        @Parameters(index = "1", paramLabel = "NAME", description = "The service's name within the group.")
+        @Parameters(index = "1", paramLabel = "NAME", description = "The name of the service, unique within the group.")
         String name = "";
 
         @picocli.CommandLine.Mixin
         Kinds kinds = new Kinds();
 
-        @Option(names = "--volume", paramLabel = "VOLUME", description = "The volume that it is about.")
+        @Option(names = "--volume", paramLabel = "VOLUME", description = "The volume that the service works on. Optional if the group has only one volume.")
         @Nullable
         String volume;
 
@@ -147,60 +150,63 @@ final class AutoVerbs extends Menu {
                 names = "--at",
                 required = true,
                 paramLabel = "CRON",
-                description = "When: minute, hour, day, month, day of the week; or @hourly, @daily, @weekly, @monthly.")
+                description = "The schedule: five cron fields (minute, hour, day of month, month, day of week), or @hourly,"
+ + " @daily, @weekly or @monthly.")
         String at = "";
 
-        @Option(names = "--zone", paramLabel = "ZONE", description = "The time zone of --at; by default the agent's.")
+        @Option(names = "--zone", paramLabel = "ZONE", description = "The time zone of the schedule. Default: the agent's time zone.")
         @Nullable
         String zone;
 
         @Option(
                 names = "--keep",
                 paramLabel = "N",
-                description = "Of a snap, or at the destination of streams: at most so many snapshots.")
+                description = "Keep at most N snapshots and delete older ones. Applies to --snap, and to the destination of a"
+ + " --sync that uses send streams.")
         int keep;
 
         @Option(
                 names = "--keep-days",
                 paramLabel = "DAYS",
-                description = "Likewise: none older than that. The newest stays.")
+                description = "Delete snapshots older than DAYS days, except the newest. Applies to the same services as --keep.")
         int keepDays;
 
         @Option(
                 names = "--to",
                 paramLabel = "DESTINATION",
                 description =
-                        "Of a sync or tier: /FOLDER, which has to be there on each member, [USER@]HOST:/FOLDER (ssh"
-                                + " with a key and no questions), or rsync://HOST/MODULE. Of a sync by streams, which send"
-                                + " what changed since the last one, with all that is on the volume, the product's own"
-                                + " too: zfs://[USER@]HOST/POOL/DATASET, a new one; btrfs://[USER@]HOST/FOLDER; without a"
-                                + " host: here.")
+                        "The destination for --sync or --tier: /DIRECTORY (must exist on every member),"
+ + " [USER@]HOST:/DIRECTORY (needs non-interactive SSH key login) or rsync://HOST/MODULE. A --sync"
+ + " can also use incremental send streams, which include everything on the volume, even the agent's"
+ + " own files: zfs://[USER@]HOST/POOL/DATASET (a new dataset) or btrfs://[USER@]HOST/DIRECTORY. Omit"
+ + " the host for a local stream destination.")
         String to = "";
 
         @Option(
                 names = "--path",
-                paramLabel = "FOLDER",
-                description = "Of a sync or tier: only this folder of the volume. What the product keeps there is never"
-                        + " copied, nor are disks of targets, but by a sync from btrfs.")
+                paramLabel = "DIRECTORY",
+                description = "Limit --sync or --tier to this directory of the volume. The agent's own files are never copied."
+ + " LUN files are copied only by a --sync from btrfs.")
         String path = "";
 
-        @Option(names = "--delete", description = "Of a sync: what is gone here goes there, too.")
+        @Option(names = "--delete", description = "With --sync, delete files at the destination that no longer exist on the volume.")
         boolean deletes;
 
-        @Option(names = "--older-than", paramLabel = "DAYS", description = "Of a tier: not written to for so long.")
+        @Option(names = "--older-than", paramLabel = "DAYS", description = "With --tier, move only files that have not been modified for DAYS days.")
         int olderThan;
 
         @Option(
                 names = "--larger-than",
                 paramLabel = "SIZE",
-                description = "Of a tier: at least so large, such as 10M.")
+                description = "With --tier, move only files of at least this size, such as 10M or 1.5G.")
         @Nullable
         String largerThan;
 
         @Option(
                 names = "--pattern",
                 paramLabel = "PATTERN",
-                description = "Of a tier: names such as *.iso; with a / it is about the path.")
+                description = "With --tier, move only files whose name matches PATTERN, such as *.iso. A pattern that contains"
+ + " / is matched against the path.")
         String pattern = "";
 
         @Override
@@ -209,10 +215,10 @@ final class AutoVerbs extends Menu {
             Names.name("auto-service", name);
             List<Kind> chosen = kinds.chosen();
             if (chosen.size() != 1) {
-                throw new Session.Usage("expected one of --snap, --scrub, --sync and --tier");
+                throw new Session.Usage("expected exactly one of --snap, --scrub, --sync and --tier");
             }
             GroupDefinition definition = known(group);
-            long bytes = largerThan == null ? 0 : CdpCreate.bytes(largerThan, 1, "a size such as 500K, 10M or 2G");
+            long bytes = largerThan == null ? 0 : Sizes.file(largerThan);
             AutoService service = new AutoService(
                     name,
                     chosen.get(0),
@@ -233,10 +239,10 @@ final class AutoVerbs extends Menu {
 
     @Command(
             name = "list",
-            description = "The auto-services of a group, or of all: when they are due, and how their last run ended.",
+            description = "List auto-services with their next run time and last result.",
             footer = {"", "Examples:", "  sfo auto list", "  sfo auto list g1 --snap"})
     static final class ListVerb extends LookVerbs.Look {
-        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Only this group.")
+        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Show only this group.")
         @Nullable
         String group;
 
@@ -253,7 +259,7 @@ final class AutoVerbs extends Menu {
                     .filter(v -> group == null || v.group().equals(group))
                     .filter(v -> chosen.isEmpty() || chosen.contains(v.service().kind()))
                     .toList();
-            return Answer.done(shown.isEmpty() ? "No auto-service yet. Make one: sfo auto create" : "", shown);
+            return Answer.done(shown.isEmpty() ? "No auto-services found. To create one, run: sfo auto create" : "", shown);
         }
 
         @Override
@@ -299,7 +305,7 @@ final class AutoVerbs extends Menu {
 
     @Command(
             name = "show",
-            description = "One auto-service, with its last runs.",
+            description = "Show an auto-service and its recent runs.",
             footer = {"", "Example: sfo auto show g1 nightly"})
     static final class Show extends OnService {
         @Override
@@ -321,16 +327,16 @@ final class AutoVerbs extends Menu {
                             "kind",
                             word(s.kind()) + " of volume " + s.volume()
                                     + (s.path().isEmpty() ? "" : "/" + s.path()))
-                    .row("at", s.schedule() + " " + s.zone())
+                    .row("schedule", s.schedule() + " " + s.zone())
                     .row("state", word(v.state()))
                     .row("next", next(v));
             if (!s.destination().isEmpty()) {
-                table.row("to", s.destination() + (s.deletes() ? ", deletes there what is gone here" : ""));
+                table.row("destination", s.destination() + (s.deletes() ? ", deletes files that no longer exist on the volume" : ""));
             }
             keeps(s.retention()).ifPresent(text -> table.row("keeps", text));
             moves(s.selection()).ifPresent(text -> table.row("moves", text));
             if (v.state() == Views.ServiceState.ELSEWHERE) {
-                table.row("runs", "are known to whoever holds the group");
+                table.row("runs", "shown only on the active appliance");
             }
             v.runs()
                     .forEach(run -> table.row(
@@ -357,7 +363,7 @@ final class AutoVerbs extends Menu {
                 limits.add(s.pattern());
             }
             if (s.days() > 0) {
-                limits.add("not written to for " + s.days() + " days");
+                limits.add("not modified for " + s.days() + " days");
             }
             if (s.bytes() > 0) {
                 limits.add("at least " + MirrorTable.size(s.bytes()));
@@ -369,8 +375,8 @@ final class AutoVerbs extends Menu {
     @Command(
             name = "run",
             description = {
-                "Run an auto-service once, now, whether or not it is enabled; on the holder.",
-                "It goes on in the agent when sfo is interrupted."
+                "Run an auto-service now, even if it is disabled.",
+                "Run this command on the active appliance. If you interrupt the command, the run continues in the agent."
             },
             footer = {"", "Example: sfo auto run g1 nightly"})
     static final class Run extends OnService {
@@ -384,7 +390,7 @@ final class AutoVerbs extends Menu {
 
     @Command(
             name = "enable",
-            description = "Let an auto-service run by its schedule again. What was due meanwhile is not run.",
+            description = "Enable an auto-service's schedule. Runs that were due while it was disabled are skipped.",
             footer = {"", "Example: sfo auto enable g1 nightly"})
     static final class Enable extends OnService {
         @Override
@@ -395,7 +401,7 @@ final class AutoVerbs extends Menu {
 
     @Command(
             name = "disable",
-            description = "Let an auto-service run no more by itself. One that runs is ended.",
+            description = "Disable an auto-service's schedule, and stop any run in progress.",
             footer = {"", "Example: sfo auto disable g1 nightly"})
     static final class Disable extends OnService {
         @Override
@@ -406,13 +412,13 @@ final class AutoVerbs extends Menu {
 
     @Command(
             name = "destroy",
-            description = "Remove an auto-service. Its snapshots and copies stay. One that runs is ended.",
+            description = "Remove an auto-service, and stop any run in progress. Its snapshots and copies are kept.",
             footer = {"", "Example: sfo auto destroy g1 nightly"})
     static final class Destroy extends OnService {
         @Override
         Answer run() {
             ServiceView view = found();
-            String question = "remove auto-service " + view.service().name() + " of " + view.group() + "?";
+            String question = "Remove auto-service " + view.service().name() + " from group " + view.group() + "?";
             return session().confirmed(question, yes) ? act(Requests.ServiceVerb.DESTROY) : Session.unchanged();
         }
     }

@@ -19,7 +19,7 @@ import sfo.protocol.model.Names;
 @Command(
         name = "export",
         description =
-                "Write a signed config backup to a file, to be kept off the appliances. It holds no data, keys or passwords.",
+                "Export a signed config backup for storage off the appliances. It contains no data, keys or passwords.",
         footer = {"", "Examples:", "  sfo backup export a --output a.backup", "  sfo backup export a 17"})
 final class BackupExport extends Verb {
     @Parameters(
@@ -27,7 +27,8 @@ final class BackupExport extends Verb {
             arity = "0..1",
             paramLabel = "APPLIANCE",
             description =
-                    "Whose backup; by default this appliance's. A backup holds the groups that were active there.")
+                    "The appliance that was backed up. Default: this appliance. A backup contains the groups that"
+ + " were active on that appliance.")
     @Nullable
     String appliance;
 
@@ -35,14 +36,14 @@ final class BackupExport extends Verb {
             index = "1",
             arity = "0..1",
             paramLabel = "NUMBER",
-            description = "Which backup; by default the newest.")
+            description = "The backup number. Default: the newest backup.")
     @Nullable
     String number;
 
     @Option(
             names = {"-o", "--output"},
             paramLabel = "FILE",
-            description = "A new file; by default standard output.")
+            description = "Write to this file, which must not exist yet. Default: standard output.")
     @Nullable
     String output;
 
@@ -50,7 +51,7 @@ final class BackupExport extends Verb {
     Answer run() {
         String owner = appliance == null
                 ? session().await(operations().status()).appliance()
-                : Names.name("appliance", appliance);
+                : Names.appliance("appliance", appliance);
         Answer answer = session()
                 .await(operations()
                         .exportBackup(
@@ -63,7 +64,7 @@ final class BackupExport extends Verb {
                 && inventory.groups().isEmpty()) {
             return Answer.refused(
                     "This backup of " + owner
-                            + " holds no group. Export a backup of the active appliance; see: sfo status",
+                            + " contains no groups. Export a backup of the active appliance; see: sfo status",
                     List.of());
         }
         if (output == null) {
@@ -77,7 +78,7 @@ final class BackupExport extends Verb {
         } catch (IOException e) {
             throw new Invalid("--output", output, "a file in a writable directory (" + e + ")");
         }
-        return Answer.done("The config backup of " + owner + " is in " + file);
+        return Answer.done("Exported the config backup of " + owner + " to " + file);
     }
 
     @Override

@@ -26,24 +26,26 @@ import sfo.protocol.model.Names;
 @Command(
         name = "restore",
         description = {
-            "Restore a group's configuration from a backup. Shows the changes and asks first. No file on a volume is changed.",
+            "Restore a group's configuration from a backup.",
+"The command shows the changes and asks for confirmation. Files on volumes are not changed.",
             "If the group exists, its shares, targets and services are rolled back.",
-            "If no appliance knows the group any more, it is rebuilt from this appliance's data disks and served."
+            "If the group no longer exists on any appliance, it is rebuilt from this appliance's data disks"
+ + " and started. Warning: if another appliance still serves the group, the data will diverge."
         },
         footer = {"", "Examples:", "  sfo backup restore g1 a 16 --dry-run", "  sfo backup restore g1 --file a.backup"})
 final class BackupRestore extends Verb {
     @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
     String group = "";
 
-    @Parameters(index = "1", arity = "0..1", paramLabel = "APPLIANCE", description = "Whose backup.")
+    @Parameters(index = "1", arity = "0..1", paramLabel = "APPLIANCE", description = "The appliance that was backed up.")
     @Nullable
     String appliance;
 
-    @Parameters(index = "2", arity = "0..1", paramLabel = "NUMBER", description = "Which backup; see: sfo backup list")
+    @Parameters(index = "2", arity = "0..1", paramLabel = "NUMBER", description = "The backup number, as shown by: sfo backup list")
     @Nullable
     String number;
 
-    @Option(names = "--file", paramLabel = "FILE", description = "An exported backup, instead of APPLIANCE and NUMBER.")
+    @Option(names = "--file", paramLabel = "FILE", description = "Restore from an exported backup file instead of APPLIANCE and NUMBER.")
     @Nullable
     String file;
 
@@ -56,13 +58,13 @@ final class BackupRestore extends Verb {
     @Option(
             names = "--backing",
             paramLabel = "VOLUME=PATH",
-            description = "For a rebuild: the new path of a volume's disk.")
+            description = "When rebuilding a group, use this new path for a volume's disk.")
     List<String> backing = new ArrayList<>();
 
     @Mixin
     MembersVerbs.NewMember nics = new MembersVerbs.NewMember();
 
-    @Option(names = "--dry-run", description = "Only show the changes.")
+    @Option(names = "--dry-run", description = "Show the changes without applying them.")
     boolean dryRun;
 
     @Override
@@ -91,7 +93,7 @@ final class BackupRestore extends Verb {
         }
         if (file == null && appliance != null && number != null) {
             return session()
-                    .await(operations().backup(Names.name("appliance", appliance), BackupVerbs.sequence(number)));
+                    .await(operations().backup(Names.appliance("appliance", appliance), BackupVerbs.sequence(number)));
         }
         throw new Session.Usage("expected either APPLIANCE and NUMBER, or --file FILE; see: sfo backup list");
     }

@@ -17,7 +17,8 @@ import sfo.protocol.model.Names;
 
 @Command(
         name = "backup",
-        description = "Config backups: what an appliance has, versioned, checksummed, signed, kept by every peer.",
+        description = "Manage config backups: versioned, checksummed and signed copies of an appliance's configuration,"
+ + " stored on every peer.",
         subcommands = {
             BackupVerbs.Now.class,
             BackupVerbs.ListVerb.class,
@@ -31,7 +32,8 @@ final class BackupVerbs extends Menu {
     @Command(
             name = "now",
             description =
-                    "Make one of this appliance and send it to every peer; ends when each has it or can't be reached.",
+                    "Back up this appliance's configuration and send the backup to every peer. The command returns"
+ + " when each peer has stored it or is found to be unreachable.",
             footer = {"", "Example: sfo backup now"})
     static final class Now extends LookVerbs.Look {
         @Override
@@ -47,10 +49,10 @@ final class BackupVerbs extends Menu {
 
     @Command(
             name = "list",
-            description = "The backups that are kept here and by peers, with age and whether they are good.",
+            description = "List the backups stored on this appliance and its peers, with their age and validity.",
             footer = {"", "Example: sfo backup list"})
     static final class ListVerb extends LookVerbs.Look {
-        @Option(names = "--of", paramLabel = "APPLIANCE", description = "Only those of this appliance.")
+        @Option(names = "--of", paramLabel = "APPLIANCE", description = "Show only the backups of APPLIANCE.")
         String of = "";
 
         @Override
@@ -66,28 +68,28 @@ final class BackupVerbs extends Menu {
 
     /** A backup named by appliance and number. */
     abstract static class OfOne extends LookVerbs.Look {
-        @Parameters(index = "0", paramLabel = "APPLIANCE", description = "Whose backup.")
+        @Parameters(index = "0", paramLabel = "APPLIANCE", description = "The appliance that was backed up.")
         String appliance = "";
 
         final Answer fetch(String number) {
-            Names.name("appliance", appliance);
+            Names.appliance("appliance", appliance);
             return session().await(operations().backup(appliance, sequence(number)));
         }
     }
 
     static long sequence(String number) {
         if (!number.matches("\\d{1,18}")) {
-            throw new Invalid("backup", number, "a backup's number; see: sfo backup list");
+            throw new Invalid("backup", number, "a backup number; see: sfo backup list");
         }
         return Long.parseLong(number);
     }
 
     @Command(
             name = "show",
-            description = "What is in a backup, as JSON.",
+            description = "Print the contents of a backup as JSON.",
             footer = {"", "Example: sfo backup show a 17"})
     static final class Show extends OfOne {
-        @Parameters(index = "1", paramLabel = "NUMBER", description = "Which one; see: sfo backup list")
+        @Parameters(index = "1", paramLabel = "NUMBER", description = "The backup number, as shown by: sfo backup list")
         String number = "";
 
         @Override
@@ -103,13 +105,13 @@ final class BackupVerbs extends Menu {
 
     @Command(
             name = "diff",
-            description = "What changed from one backup of an appliance to another.",
+            description = "Show the differences between two backups of an appliance.",
             footer = {"", "Example: sfo backup diff a 16 17"})
     static final class Diff extends OfOne {
-        @Parameters(index = "1", paramLabel = "OLD", description = "A backup's number.")
+        @Parameters(index = "1", paramLabel = "OLD", description = "The number of the older backup.")
         String older = "";
 
-        @Parameters(index = "2", paramLabel = "NEW", description = "A backup's number.")
+        @Parameters(index = "2", paramLabel = "NEW", description = "The number of the newer backup.")
         String newer = "";
 
         @Override
@@ -122,7 +124,7 @@ final class BackupVerbs extends Menu {
             Map<String, String> changes = changes(
                     Json.MAPPER.valueToTree(one.body().get()),
                     Json.MAPPER.valueToTree(other.body().get()));
-            return Answer.done(changes.isEmpty() ? "They are equal." : "", changes);
+            return Answer.done(changes.isEmpty() ? "The backups are identical." : "", changes);
         }
 
         @Override
@@ -171,7 +173,7 @@ final class BackupVerbs extends Menu {
 
     @Command(
             name = "verify",
-            description = "Read every kept backup again, and check its checksum, signature and schema.",
+            description = "Verify the checksum, signature and schema of every stored backup.",
             footer = {"", "Example: sfo backup verify"})
     static final class Verify extends LookVerbs.Look {
         @Override

@@ -24,10 +24,11 @@ import sfo.protocol.model.Volume;
 @Command(
         name = "create",
         description = {
-            "Make a mirrored volume that travels with a group, with a file system on it.",
-            "Type it where the group is served. Asks for what is missing.",
-            "With a pattern and no volume's name: make volumes of all that is found and matches, or of none. The group remembers"
-                    + " the pattern, and sfo check names what matches it later."
+            "Create a volume with a file system that fails over with a group.",
+            "Run this command on the active appliance. It prompts for missing values. By default, the volume"
+ + " uses the built-in mirror.",
+            "With a pattern and no volume name, a volume is created for every match. If any match cannot be"
+ + " added, none is. The group stores the pattern, and later matches are reported by: sfo check"
         },
         footer = {
             "",
@@ -49,62 +50,66 @@ final class CdpCreate extends Verb {
     private static final Pattern LUN = Pattern.compile(
             "(\\d{1,3}(?:\\.\\d{1,3}){3})(:\\d{1,5})?,((?:iqn|eui|naa)\\.[^,/\\s]+)(?:,(\\d|\\d\\d|1\\d\\d))?");
 
-    private static final Pattern SIZE = Pattern.compile("(\\d{1,12})([KMGTP]?)(i?B)?", Pattern.CASE_INSENSITIVE);
 
     @Parameters(
             arity = "0..1",
             paramLabel = "GROUP/VOLUME",
-            description = "The group, and the volume's new name; the group alone for all that a pattern matches.")
+            description = "The group and the name of the new volume. With a pattern, give only the group.")
     @Nullable
     String name;
 
     @Option(
             names = "--size",
             paramLabel = "SIZE",
-            description = "In bytes, or with K, M, G, T (of 1024); at least 16M.")
+            description = "The size, at least 16M: a number of bytes, or a number with K, M, G, T or P, such as 500G or"
+ + " 1.5T. Units are powers of 1024, so G, GB and GiB are the same. A fractional size is rounded down"
+ + " to a whole MiB.")
     @Nullable
     String size;
 
     @Option(
             names = "--fs",
             paramLabel = "ext4|xfs|btrfs|zfs",
-            description = "The file system; by default ext4. zfs: a pool named GROUP.VOLUME, by the host's own ZFS.")
+            description = "The file system. Default: ext4. With zfs, the host's ZFS creates a pool named GROUP.VOLUME.")
     String fs = "ext4";
 
     @Option(
             names = "--mode",
             paramLabel = "sync|async",
             description =
-                    "sync (default): a flush is acknowledged when it is durable on both sides. async: when it is on"
-                            + " the primary; the replica is not crash-consistent, and a failover needs --accept-loss.")
+                    "The replication mode. With sync (default), a flush is acknowledged when it is durable on both"
+ + " replicas. With async, it is acknowledged when it is durable on the primary: a failover can lose"
+ + " data and requires --accept-loss, and the replica is not crash-consistent.")
     String mode = "sync";
 
     @Option(
             names = "--on-link-loss",
             paramLabel = "solo|block",
-            description = "When the link breaks. solo (default): the primary goes on and records since when. block:"
-                    + " writes wait.")
+            description = "What to do when the replication link fails. With solo (default), the primary continues"
+ + " standalone and records when the replica fell behind. With block, writes wait.")
     String onLinkLoss = "solo";
 
     @Option(
             names = "--backing",
             paramLabel = "APPLIANCE=PATH",
             description =
-                    "The block device or file below it on a member; by default a file in the agent's data folder.")
+                    "The backing block device or file on a member. Default: a file in the agent's data directory.")
     Map<String, String> backing = new LinkedHashMap<>();
 
     @Option(
             names = "--wipe",
             description =
-                    "Erase existing data on the backings. Without it, a backing that is not empty is refused, even with -y.")
+                    "Erase existing data on the backing devices or files. Without this option, a backing that is not"
+ + " empty is refused, even with -y.")
     boolean wipe;
 
     @Option(
             names = "--drbd",
             paramLabel = "RESOURCE",
             description =
-                    "An existing DRBD resource, configured on both members, is the volume; a file system that it has"
-                            + " is kept. --size: what of it is used, by default all. Or a pattern, quoted: * and ? as in a shell.")
+                    "Use an existing DRBD resource that is configured on both members. An existing file system is"
+ + " kept. The whole resource is used unless --size is given. RESOURCE can be a quoted shell pattern"
+ + " with * and ?.")
     @Nullable
     String drbd;
 
@@ -112,9 +117,9 @@ final class CdpCreate extends Verb {
             names = "--shared",
             paramLabel = "DEVICE",
             description =
-                    "A disk that every member reaches by this name, such as a LUN, is the volume, and is not mirrored; what it has is"
-                            + " kept. Where it has persistent reservations (SCSI-3), only who serves it can write to it; else a failover takes a"
-                            + " fence device, or --override.")
+                    "Use a shared disk, such as a SAN LUN, that has this path on every member. The disk is not"
+ + " mirrored, and its data is kept. With SCSI-3 persistent reservations, only the active appliance"
+ + " can write to it. Without them, a failover requires a fence device or --override.")
     @Nullable
     String shared;
 
@@ -122,8 +127,8 @@ final class CdpCreate extends Verb {
             names = "--iscsi",
             paramLabel = "PORTAL,TARGET[,LUN]",
             description =
-                    "The same for a disk of an iSCSI target, by default its LUN 0. Whoever serves the volume, or looks whether it could,"
-                            + " logs in by open-iscsi, and out afterwards.")
+                    "Use a LUN of an iSCSI target (default: LUN 0) as a shared disk; see --shared. An appliance logs"
+ + " in with open-iscsi to serve or check the volume, and logs out afterwards.")
     @Nullable
     String iscsi;
 
@@ -131,10 +136,11 @@ final class CdpCreate extends Verb {
             names = "--btrfs",
             paramLabel = "PATH",
             description =
-                    "A subvolume of a btrfs that is mounted at the same place on every member is the volume, with the room of that;"
-                            + " no --size. It is made, or has what is there already where the group is served. Or a pattern, quoted."
-                            + " What changed is sent as a snapshot, by default each 30 s: a failover loses what came after"
-                            + " the last one, and takes --accept-loss.")
+                    "Use a subvolume of a btrfs file system that is mounted at the same path on every member. The"
+ + " subvolume is created unless it exists on the active appliance. It shares the file system's"
+ + " space, so --size is not allowed. PATH can be a quoted pattern. Changes are replicated as"
+ + " snapshots, by default every 30 s: a failover loses all writes since the last snapshot and"
+ + " requires --accept-loss.")
     @Nullable
     String btrfs;
 
@@ -142,11 +148,13 @@ final class CdpCreate extends Verb {
             names = "--zfs",
             paramLabel = "DATASET",
             description =
-                    "A new dataset of a ZFS pool that every member has by this name is the volume, otherwise as with --btrfs.")
+                    "Use a new dataset in a ZFS pool that has the same name on every member. As with --btrfs, changes"
+ + " are replicated as snapshots: a failover loses all writes since the last snapshot and requires"
+ + " --accept-loss.")
     @Nullable
     String zfs;
 
-    @Option(names = "--dry-run", description = "Only show what a pattern would take along.")
+    @Option(names = "--dry-run", description = "Show which volumes a pattern would add, without making changes.")
     boolean dryRun;
 
     @Override
@@ -155,7 +163,7 @@ final class CdpCreate extends Verb {
             return all(known(Names.name("group", name)));
         }
         if (dryRun) {
-            throw new Session.Usage("--dry-run is for a pattern, such as: sfo cdp create g1 --drbd 'web-*' --dry-run");
+            throw new Session.Usage("--dry-run requires a pattern, for example: sfo cdp create g1 --drbd 'web-*' --dry-run");
         }
         String full = name != null ? name : askedName();
         int slash = full.indexOf('/');
@@ -165,15 +173,15 @@ final class CdpCreate extends Verb {
         GroupDefinition group = known(full.substring(0, slash));
         String volume = Names.name("volume", full.substring(slash + 1));
         if (group.volume(volume).isPresent()) {
-            throw new Invalid("volume", full, "a name that group " + group.name() + " does not have yet");
+            throw new Invalid("volume", full, "a name that is not yet used in group " + group.name());
         }
         long bytes = btrfs != null || zfs != null
                 ? 0
-                : size != null ? bytes(size) : ownSize(group).orElseGet(this::askedSize);
+                : size != null ? Sizes.volume(size) : ownSize(group).orElseGet(this::askedSize);
         backing.forEach((member, path) -> {
             if (!group.members().contains(member) || !path.startsWith("/")) {
                 throw new Invalid(
-                        "backing", member + "=" + path, "MEMBER=/absolute/path, the member " + oneOf(group.members()));
+                        "backing", member + "=" + path, "MEMBER=/absolute/path, where MEMBER is " + oneOf(group.members()));
             }
         });
         if (drbd != null) {
@@ -183,7 +191,7 @@ final class CdpCreate extends Verb {
                     Volume.DRBD,
                     drbd,
                     "[A-Za-z0-9][A-Za-z0-9._-]*",
-                    "the name of a DRBD resource, as drbdadm status shows it");
+                    "the name of a DRBD resource, as shown by drbdadm status");
         }
         if (iscsi != null) {
             Matcher lun = LUN.matcher(iscsi);
@@ -194,7 +202,7 @@ final class CdpCreate extends Verb {
             String port = lun.group(2) == null ? ":3260" : lun.group(2);
             String number = lun.group(4) == null ? "0" : lun.group(4);
             String disk = Volume.LUN + lun.group(1) + port + "-iscsi-" + lun.group(3) + "-lun-" + number;
-            below(group, "--iscsi", Volume.SHARED, disk, ".+", "a disk of a target");
+            below(group, "--iscsi", Volume.SHARED, disk, ".+", "a LUN of an iSCSI target");
         }
         if (shared != null) {
             below(
@@ -203,7 +211,7 @@ final class CdpCreate extends Verb {
                     Volume.SHARED,
                     shared,
                     "/(?!dev/(sd|vd|xvd|nvme|dm-|loop)).+",
-                    "a name that is of the same disk on every member, such as one in /dev/disk/by-id");
+                    "a stable path that names the same disk on every member, such as a link in /dev/disk/by-id");
         }
         if (btrfs != null) {
             bySnapshots(
@@ -212,7 +220,8 @@ final class CdpCreate extends Verb {
                     Volume.SUBVOLUME,
                     btrfs,
                     "(/[^/]+){2,}",
-                    "the path of a new subvolume, such as /srv/pool/home, where /srv/pool is a btrfs on every member");
+                    "the path of a new subvolume, such as /srv/pool/home, where /srv/pool is a btrfs file system on"
+ + " every member");
         }
         if (zfs != null) {
             bySnapshots(
@@ -221,8 +230,8 @@ final class CdpCreate extends Verb {
                     Volume.DATASET,
                     zfs,
                     "(?=.{1,180}$)[A-Za-z][A-Za-z0-9_.:-]*(/(?!\\.{1,2}(/|$))[A-Za-z0-9_.:-]+)+",
-                    "the name of a new dataset, such as tank/home, where tank is a ZFS pool on every member: letters,"
-                            + " digits and _ . : - in each part, at most 180 in all");
+                    "the name of a new dataset, such as tank/home, where tank is a ZFS pool on every member (letters,"
+ + " digits and _ . : - in each part, at most 180 characters in total)");
         }
         Requests.NewVolumes request = new Requests.NewVolumes(
                 group.name(), List.of(volume(group, volume, bytes, backing)), Optional.empty(), wipe);
@@ -268,7 +277,7 @@ final class CdpCreate extends Verb {
         String pattern = drbd != null ? Volume.DRBD + drbd : Volume.SUBVOLUME + btrfs;
         if (!DiscoveryRules.isPattern(pattern)) {
             throw new Invalid(
-                    "volume", group.name(), "GROUP/VOLUME, such as g1/tank; or a pattern with * or ?, quoted");
+                    "volume", group.name(), "GROUP/VOLUME, such as g1/tank, or a quoted pattern with * or ?");
         }
         if (size != null
                 || isOfOurMirror()
@@ -276,12 +285,12 @@ final class CdpCreate extends Verb {
                 || shared != null
                 || iscsi != null
                 || zfs != null) {
-            throw new Session.Usage("beside a pattern: expected no option but --fs and --dry-run");
+            throw new Session.Usage("only --fs and --dry-run can be combined with a pattern");
         }
         DiscoveryRules.Taken taken = DiscoveryRules.taken(group, pattern, found(group));
         if (!taken.against().isEmpty()) {
             return Answer.refused(
-                    "nothing was taken along, since not all can be that " + pattern + " matches", taken.against());
+                    "no volumes were created: some matches of " + pattern + " cannot be added", taken.against());
         }
         if (btrfs != null) {
             fs = "btrfs";
@@ -298,7 +307,7 @@ final class CdpCreate extends Verb {
         String count = volumes.size() == 1 ? "1 volume" : volumes.size() + " volumes";
         Views.DiscoveryView view = new Views.DiscoveryView(taken.more(), List.of());
         if (dryRun) {
-            return Answer.done(count + " would be made; nothing was done", view).besides(taken.skipped());
+            return Answer.done(count + " would be created. No changes were made.", view).besides(taken.skipped());
         }
         return follow(
                         "creation of " + count,
@@ -320,7 +329,7 @@ final class CdpCreate extends Verb {
     private void bySnapshots(
             GroupDefinition group, String type, String kind, String what, String form, String expected) {
         if (size != null) {
-            throw new Invalid("--size", size, "none with --" + type + ": the volume has the room of its pool");
+            throw new Invalid("--size", size, "no --size with --" + type + ", because the volume shares the space of its pool");
         }
         below(group, "--" + type, kind, what, form, expected);
         fs = type;
@@ -336,8 +345,9 @@ final class CdpCreate extends Verb {
             throw new Invalid(
                     option,
                     what,
-                    "no --backing, --wipe, --mode or --on-link-loss, which are those of our own mirror, no other such option,"
-                            + " and not --fs zfs on btrfs");
+                    "no conflicting option: --backing, --wipe, --mode and --on-link-loss apply only to the built-in"
+ + " mirror; --drbd, --shared, --iscsi, --btrfs and --zfs exclude each other; --btrfs excludes --fs"
+ + " zfs");
         }
         group.members().forEach(member -> backing.put(member, kind + what));
     }
@@ -352,17 +362,17 @@ final class CdpCreate extends Verb {
 
     private String askedName() {
         if (!session().console.canAsk()) {
-            throw new Session.Usage("GROUP/VOLUME is missing, such as g1/tank");
+            throw new Session.Usage("GROUP/VOLUME is missing: expected a name such as g1/tank");
         }
         String group = group(null);
-        return group + "/" + session().ask("name of the volume", "", n -> Names.name("volume", n));
+        return group + "/" + session().ask("volume name", "", n -> Names.name("volume", n));
     }
 
     private long askedSize() {
         if (!session().console.canAsk()) {
-            throw new Session.Usage("--size is missing, such as --size 100G");
+            throw new Session.Usage("--size is missing: expected a size such as 100G");
         }
-        return session().ask("size (100G)", "", CdpCreate::bytes);
+        return session().ask("size (such as 100G)", "", Sizes::volume);
     }
 
     private static <E extends Enum<E>> E choice(String option, String text, Class<E> type, Map<String, E> shorter) {
@@ -379,32 +389,5 @@ final class CdpCreate extends Verb {
             names.append(names.length() == 0 ? "" : ", ").append(one.name().toLowerCase(Locale.ROOT));
         }
         throw new Invalid(option, text, "one of " + names);
-    }
-
-    /** Of a volume or a disk. */
-    static long bytes(String text) {
-        return bytes(text, 16L << 20, "at least 16M, such as 512M, 100G or 2T");
-    }
-
-    /**
-     * {@code 100G}: of 1024.
-     *
-     * @param expected what is said of one that is less than {@code least}, or no size
-     */
-    static long bytes(String text, long least, String expected) {
-        Matcher matcher = SIZE.matcher(text);
-        if (matcher.matches()) {
-            String unit = matcher.group(2).toUpperCase(Locale.ROOT);
-            int power = unit.isEmpty() ? 0 : "KMGTP".indexOf(unit) + 1;
-            try {
-                long bytes = Math.multiplyExact(Long.parseLong(matcher.group(1)), 1L << (10 * power));
-                if (bytes >= least) {
-                    return bytes;
-                }
-            } catch (ArithmeticException e) {
-                throw new Invalid("size", text, "fewer bytes than a 64-bit number holds");
-            }
-        }
-        throw new Invalid("size", text, expected);
     }
 }

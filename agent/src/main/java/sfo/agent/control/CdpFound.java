@@ -18,13 +18,12 @@ import sfo.protocol.model.GroupDefinition;
 @Command(
         name = "found",
         description = {
-            "What this appliance's disks have that travels with a group, or could: DRBD resources, btrfs subvolumes, ZFS pools,"
-                    + " mirrors.",
-            "Each with the volume that it is, or the command that takes it along. Touches nothing."
+            "List the DRBD resources, btrfs subvolumes, ZFS pools and mirrors found on this appliance.",
+            "Each entry shows the volume that uses it, or the command that adds it to a group. No changes are made."
         },
         footer = {"", "Examples:", "  sfo cdp found g1", "  sfo cdp create g1 --drbd 'web-*'"})
 final class CdpFound extends LookVerbs.Look {
-    @Parameters(arity = "0..1", paramLabel = "GROUP", description = "The group that it might travel with.")
+    @Parameters(arity = "0..1", paramLabel = "GROUP", description = "The group to which the storage would be added.")
     @Nullable
     String group;
 
@@ -42,7 +41,7 @@ final class CdpFound extends LookVerbs.Look {
                         : new GroupDefinition("GROUP", 0, self, List.of(self), List.of(), List.of(), List.of());
         DiscoveryView view = look(this, status, chosen);
         return Answer.done(
-                view.found().isEmpty() && view.unknown().isEmpty() ? "Nothing was found that could travel." : "", view);
+                view.found().isEmpty() && view.unknown().isEmpty() ? "No storage was found that can be added to a group." : "", view);
     }
 
     /** What this appliance has, and how it stands to a group. */
@@ -79,7 +78,7 @@ final class CdpFound extends LookVerbs.Look {
     static String text(DiscoveryView view, int width) {
         Table table = new Table("");
         if (!view.found().isEmpty()) {
-            table.row("FOUND", "SIZE", "FS", "STATE", "TRAVELS AS");
+            table.row("FOUND", "SIZE", "FS", "STATE", "VOLUME");
         }
         for (TravelView one : view.found()) {
             FoundView found = one.found();
@@ -89,8 +88,8 @@ final class CdpFound extends LookVerbs.Look {
                     found.fileSystem().isEmpty() ? "-" : found.fileSystem(),
                     found.state(),
                     one.take().isEmpty() && one.volume().isEmpty()
-                            ? "no: " + one.against()
-                            : one.volume().isEmpty() ? "not yet" : one.volume());
+                            ? "cannot be added: " + one.against()
+                            : one.volume().isEmpty() ? "not added" : one.volume());
         }
         // each whole, so that it can be copied
         String take = view.found().stream()
@@ -98,7 +97,7 @@ final class CdpFound extends LookVerbs.Look {
                 .map(one -> "  " + one.take() + "\n")
                 .collect(Collectors.joining());
         Table unknown = new Table("");
-        view.unknown().forEach(why -> unknown.row("not known: " + why));
-        return table.text(width) + unknown.text(width) + (take.isEmpty() ? "" : "\nTo take along:\n" + take);
+        view.unknown().forEach(why -> unknown.row("could not be listed: " + why));
+        return table.text(width) + unknown.text(width) + (take.isEmpty() ? "" : "\nTo add to the group, run:\n" + take);
     }
 }

@@ -12,7 +12,8 @@ import sfo.protocol.model.Invalid;
 
 @Command(
         name = "cdp",
-        description = "Mirrored volumes (AutoCDP): each write goes to the other members as it is made.",
+        aliases = "volume",
+        description = "Manage a group's volumes and their replication (AutoCDP).",
         subcommands = {
             CdpCreate.class,
             CdpVerbs.Show.class,
@@ -30,7 +31,7 @@ final class CdpVerbs extends Menu {
         @Parameters(
                 arity = "0..1",
                 paramLabel = "[GROUP/]VOLUME",
-                description = "The volume; with its group where two groups have one of that name.")
+                description = "The volume. GROUP is required if several groups have a volume of this name.")
         @Nullable
         String name;
 
@@ -61,10 +62,11 @@ final class CdpVerbs extends Menu {
             return fitting.get(0);
         }
 
+        /** @param question the confirmation prompt, with VOLUME in place of the name; empty for no prompt */
         final Answer act(Requests.VolumeVerb verb, String question) {
             Found found = found();
             if (!question.isEmpty()
-                    && !session().confirmed(question + found.group().name() + "/" + found.volume() + "?", yes)) {
+                    && !session().confirmed(question.replace("VOLUME", found.group().name() + "/" + found.volume()), yes)) {
                 return Session.unchanged();
             }
             return session().await(operations().volume(verb, found.group().name(), found.volume(), operator()));
@@ -78,13 +80,13 @@ final class CdpVerbs extends Menu {
 
     @Command(
             name = "show",
-            description = "Mirrored volumes and their state, with since when a replica may be behind.",
+            description = "Show volumes, their replication state, and how long a replica has been out of date.",
             footer = {"", "Examples:", "  sfo cdp show", "  sfo cdp show tank"})
     static final class Show extends LookVerbs.Look {
         @Parameters(
                 arity = "0..1",
                 paramLabel = "[GROUP/]VOLUME",
-                description = "Only this volume, or the volumes of this group.")
+                description = "Show only this volume, or the volumes of this group.")
         @Nullable
         String name;
 
@@ -105,7 +107,7 @@ final class CdpVerbs extends Menu {
                         name,
                         oneOf(all.stream().map(MirrorTable.Row::name).toList(), "sfo cdp create"));
             }
-            return Answer.done(shown.isEmpty() ? "No mirrored volume yet. Make one: sfo cdp create" : "", shown);
+            return Answer.done(shown.isEmpty() ? "No volumes found. To create one, run: sfo cdp create" : "", shown);
         }
 
         @Override
@@ -117,7 +119,7 @@ final class CdpVerbs extends Menu {
 
     @Command(
             name = "enable",
-            description = "Mirror a volume again after it was disabled; what changed meanwhile is copied.",
+            description = "Resume replication of a volume, and copy the changes made while it was disabled.",
             footer = {"", "Example: sfo cdp enable tank"})
     static final class Enable extends OnVolume {
         @Override
@@ -128,40 +130,40 @@ final class CdpVerbs extends Menu {
 
     @Command(
             name = "disable",
-            description = "Stop mirroring a volume. It is served on; its replica falls behind from now on.",
+            description = "Pause replication of a volume. The volume stays in service, but its replica becomes out of date.",
             footer = {"", "Example: sfo cdp disable tank"})
     static final class Disable extends OnVolume {
         @Override
         Answer run() {
-            return act(Requests.VolumeVerb.DISABLE, "stop mirroring ");
+            return act(Requests.VolumeVerb.DISABLE, "Pause replication of VOLUME? Its replica will become out of date.");
         }
     }
 
     @Command(
             name = "resync",
             description =
-                    "Compare a volume with its replica, by checksums, and copy what differs (on DRBD: copy everything); until that has"
-                            + " ended the replica can't be failed over to.",
+                    "Compare a volume with its replica by checksum and copy the differences (DRBD copies everything)."
+ + " Failover is unavailable until the resync finishes.",
             footer = {"", "Example: sfo cdp resync tank"})
     static final class Resync extends OnVolume {
         @Override
         Answer run() {
-            return act(Requests.VolumeVerb.RESYNC, "compare with its replica, which is unfit meanwhile, ");
+            return act(Requests.VolumeVerb.RESYNC, "Resync VOLUME? Failover is unavailable until the resync finishes.");
         }
     }
 
     @Command(
             name = "destroy",
             description = {
-                "Take a volume out of its group on every member.",
-                "A file that the agent made for it is removed with its data; a device of yours is left as it is, and a subvolume that was"
-                        + " there before."
+                "Remove a volume from its group on every member.",
+                "Warning: backing files that the agent created are deleted with all their data. Devices that you"
+ + " supplied and subvolumes that existed before are left unchanged."
             },
             footer = {"", "Example: sfo cdp destroy g1/tank"})
     static final class Destroy extends OnVolume {
         @Override
         Answer run() {
-            return act(Requests.VolumeVerb.DESTROY, "destroy, with its data where the agent made its file, ");
+            return act(Requests.VolumeVerb.DESTROY, "Destroy volume VOLUME? Backing files created by the agent will be deleted with all their data.");
         }
     }
 }

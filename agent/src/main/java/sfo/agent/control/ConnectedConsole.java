@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import sfo.protocol.control.Frame;
 
-/** The terminal at the other end of a connection, as its client described it: what a verb says there becomes frames. */
+/** A {@link Console} that sends output and prompts to a control socket client as frames. */
 final class ConnectedConsole implements Console {
     private static final int PIECE = 8 << 10;
 

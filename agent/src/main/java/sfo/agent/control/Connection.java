@@ -22,8 +22,8 @@ import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Frame;
 
 /**
- * One operator's connection: one request, then frames until the exit code. The selector's thread reads and writes and
- * never waits; the command's thread waits here for room or for an answer. What is held for either side is bounded.
+ * One client connection: a request, followed by frames up to the exit code. The selector thread reads and writes
+ * without blocking. The command thread blocks here for buffer space or for the answer to a prompt. Buffers are bounded.
  */
 final class Connection {
     private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
@@ -115,13 +115,13 @@ final class Connection {
         try {
             frame = Frame.read(text);
         } catch (Frame.Malformed e) {
-            refuse(e.getMessage() == null ? "a line that is no frame" : e.getMessage());
+            refuse(e.getMessage() == null ? "malformed frame" : e.getMessage());
             return;
         }
         synchronized (this) {
             if (request != null) {
                 if (!asking || answer != null) {
-                    refuse("a frame that nobody asked for");
+                    refuse("unexpected frame");
                     return;
                 }
                 answer = frame;
@@ -129,7 +129,7 @@ final class Connection {
                 return;
             }
             if (!frame.has(Frame.ARGV)) {
-                refuse("a first frame without \"argv\"");
+                refuse("the first frame has no \"argv\" field");
                 return;
             }
             request = frame;
@@ -141,7 +141,7 @@ final class Connection {
 
     /** Says what was wrong with the line, and ends this connection alone. */
     void refuse(String what) {
-        LOG.warn("control socket: connection of {} closed: {}", user, what);
+        LOG.warn("control socket: closed the connection of user {}: {}", user, what);
         put(new Frame().with(Frame.ERR, "sfo: the agent closed the connection: " + what + "\n"), true);
         synchronized (this) {
             refused = true;
@@ -167,7 +167,7 @@ final class Connection {
             close();
         } catch (RuntimeException | Error e) {
             LOG.error("control socket: {} failed", sent.texts(Frame.ARGV), e);
-            put(new Frame().with(Frame.ERR, "sfo: a defect of the agent: " + e + "; see its log\n"), true);
+            put(new Frame().with(Frame.ERR, "sfo: internal error in the agent: " + e + "; see the agent's log\n"), true);
             end(ExitCode.NEEDS_ATTENTION.code());
         } finally {
             synchronized (this) {
@@ -205,7 +205,7 @@ final class Connection {
                 if (atOnce) {
                     return;
                 }
-                throw new Console.Gone("the operator left");
+                throw new Console.Gone("the client disconnected");
             }
             if (waiting.isEmpty()) {
                 progress = System.nanoTime();
@@ -228,7 +228,7 @@ final class Connection {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new Console.Gone("the agent is ending");
+            throw new Console.Gone("the agent is shutting down");
         }
     }
 
@@ -269,10 +269,10 @@ final class Connection {
             stalled = !waiting.isEmpty() && now - progress > limits.stall().toNanos();
         }
         if (stalled) {
-            LOG.warn("control socket: {} has read nothing for {} and is cut off", user, limits.stall());
+            LOG.warn("control socket: disconnecting user {}, whose client has not read any output for {}", user, limits.stall());
             close();
         } else if (silent) {
-            refuse("no whole line within " + Render.millis(limits.request().toMillis()));
+            refuse("no complete request received within " + Render.millis(limits.request().toMillis()));
         }
     }
 
@@ -288,7 +288,7 @@ final class Connection {
 
     /** On the selector's thread: another operator gets its place. */
     void giveWay() {
-        refuse("it had not sent a whole line, and another operator needed its place");
+        refuse("the connection limit was reached and this client had not sent a complete request");
         try {
             write();
         } catch (IOException e) {
@@ -326,7 +326,7 @@ final class Connection {
                 if (isUsed()) {
                     refuse("no answer within " + Render.millis(limits.answer().toMillis()));
                 }
-                throw new Console.Gone("the operator left, or did not answer");
+                throw new Console.Gone("the client disconnected or did not answer the prompt");
             }
             Frame given = answer;
             answer = null;

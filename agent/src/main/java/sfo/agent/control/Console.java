@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
-/** The operator's end of one command. Every method may block while a slow reader catches up; none may be called by an actor. */
+/** The user's terminal for one command. Any method may block on a slow reader, so actors must not call them. */
 interface Console {
     /** Whether there is somebody to answer a question. */
     boolean canAsk();

@@ -10,7 +10,7 @@ import sfo.agent.boot.AgentContext;
 import sfo.agent.boot.Part;
 import sfo.agent.boot.StartRefused;
 
-/** The control socket as a part of an agent: operators are answered also while its actor system restarts. */
+/** Runs the control socket outside the actor system, so that clients get a response while it restarts. */
 public final class ControlPart implements Part {
     private final Function<AgentContext, Supplier<Operations>> operations;
     private @Nullable ControlServer server;
@@ -42,7 +42,7 @@ public final class ControlPart implements Part {
         try {
             server.close();
         } catch (IOException e) {
-            LoggerFactory.getLogger(ControlPart.class).warn("the control socket did not close", e);
+            LoggerFactory.getLogger(ControlPart.class).warn("failed to close the control socket", e);
         }
     }
 }

@@ -34,9 +34,9 @@ import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Frame;
 
 /**
- * The control socket. Lives as long as the JVM, so that an operator is answered while an actor system restarts. One
- * selector thread moves bytes and never waits; each command runs on a thread of its own. Only root and the agent's own
- * user are served, whatever the file's mode says.
+ * The control socket server. It lives as long as the JVM, so clients get a response while the actor system restarts.
+ * One selector thread does non-blocking I/O, and each command runs on its own thread. Only root and the agent's user
+ * may connect, regardless of the socket's file mode.
  */
 public final class ControlServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ControlServer.class);
@@ -116,7 +116,7 @@ public final class ControlServer implements AutoCloseable {
     private static ServerSocketChannel bind(Path path) throws IOException {
         if (path.toString().getBytes(StandardCharsets.UTF_8).length > LONGEST_PATH) {
             throw new IOException("control socket " + path + ": expected a path of at most " + LONGEST_PATH
-                    + " bytes, which is what the kernel allows; set sfo.socket");
+                    + " bytes (a kernel limit); set sfo.socket to a shorter path");
         }
         refuseIfTaken(path);
         Path folder = Optional.ofNullable(path.getParent()).orElse(path);
@@ -142,14 +142,13 @@ public final class ControlServer implements AutoCloseable {
         }
         if (!Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
                 .isOther()) {
-            throw new IOException("control socket " + path + ": expected nothing or an old socket there, found"
-                    + " something else; set sfo.socket to another path, or move it away");
+            throw new IOException("control socket " + path + ": the path exists and is not a socket; move the file away or set sfo.socket to another path");
         }
         try (SocketChannel other = SocketChannel.open(UnixDomainSocketAddress.of(path))) {
-            throw new IOException("control socket " + path + ": another agent answers there (" + other
+            throw new IOException("control socket " + path + ": another agent is already listening (" + other
                     + "); see sfo --socket " + path + " status");
         } catch (ConnectException e) {
-            LOG.info("replacing {}, which an agent left behind that is gone ({})", path, e.getMessage());
+            LOG.info("replacing stale control socket {} ({})", path, e.getMessage());
         }
     }
 
@@ -190,8 +189,8 @@ public final class ControlServer implements AutoCloseable {
                 refuse(
                         channel,
                         ExitCode.BUSY,
-                        "the agent already talks to " + limits.connections()
-                                + " operators, which is its limit; try again when one has ended");
+                        "the agent has reached its limit of " + limits.connections()
+                                + " client connections; try again later");
                 return;
             }
             UserPrincipal peer =
@@ -200,13 +199,13 @@ public final class ControlServer implements AutoCloseable {
                 refuse(
                         channel,
                         ExitCode.REFUSED,
-                        "user " + peer.getName() + " may not talk to the agent: expected root or " + self.getName());
+                        "user " + peer.getName() + " is not allowed to use the control socket; run the command as root or " + self.getName());
                 return;
             }
             int uid = peer.equals(self) ? selfUid : 0;
             connections.add(new Connection(channel, selector, limits, uid, peer.getName(), this::begin));
         } catch (IOException e) {
-            LOG.warn("control socket {}: a connection could not be accepted: {}", path, e.getMessage());
+            LOG.warn("control socket {}: failed to accept a connection: {}", path, e.getMessage());
         }
     }
 
@@ -235,7 +234,7 @@ public final class ControlServer implements AutoCloseable {
         try {
             commands.execute(() -> connection.carryOut(request, operations));
         } catch (RejectedExecutionException e) {
-            connection.neverBegun("the agent is ending");
+            connection.neverBegun("the agent is shutting down");
         }
     }
 

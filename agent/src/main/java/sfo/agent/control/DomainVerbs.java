@@ -14,53 +14,56 @@ import sfo.protocol.model.Invalid;
 
 @Command(
         name = "domain",
-        description = "A group's SMB server as a member of an Active Directory.",
+        description = "Manage the Active Directory membership of a group's SMB server.",
         subcommands = {DomainVerbs.Join.class, DomainVerbs.Leave.class})
 final class DomainVerbs extends Menu {
     @Command(
             name = "join",
             description = {
-                "Join a domain under the group's own name; typed on the holder, once for all appliances.",
-                "The machine account lies on the group's first volume, and travels with it. SMB clients connect again."
+                "Join an Active Directory domain under the group's name.",
+"Run this command once, on the active appliance. It applies to all members.",
+                "The machine account is stored on the group's first volume and fails over with it. SMB clients"
+ + " have to reconnect."
             },
             footer = {"", "Example:", "  sfo domain join g1 corp.example.com --dns 10.77.0.2 --password /root/admin"})
     static final class Join extends Verb {
         @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
         String group = "";
 
-        @Parameters(index = "1", paramLabel = "REALM", description = "The domain's name in DNS.")
+        @Parameters(index = "1", paramLabel = "REALM", description = "The DNS name of the domain.")
         String realm = "";
 
         @Option(
                 names = "--dns",
                 paramLabel = "ADDRESS",
-                description = "A name server of the domain that the failover address reaches; up to three.")
+                description = "A DNS server of the domain that is reachable from the failover address. Can be given up to three times.")
         List<String> nameServers = new ArrayList<>();
 
         @Option(
                 names = "--workgroup",
                 paramLabel = "NAME",
-                description = "The domain's short name; by default the first part of its realm.")
+                description = "The short (NetBIOS) name of the domain. Default: the first label of REALM.")
         @Nullable
         String workgroup;
 
-        @Option(names = "--user", paramLabel = "NAME", description = "Who may add machines; by default Administrator.")
+        @Option(names = "--user", paramLabel = "NAME", description = "A domain user who is allowed to join machines. Default: Administrator.")
         String user = "Administrator";
 
         @Option(
                 names = "--password",
                 paramLabel = "FILE",
-                description = "That user's: one line, in a file of mode 0600. It is used once, and kept nowhere.")
+                description = "The absolute path of a file with mode 0600 that contains the user's password on one line. The"
+ + " password is used once and is not stored.")
         String password = "";
 
         @Override
         Answer run() {
             Domain domain = new Domain(realm, workgroup == null ? realm.split("\\.", -1)[0] : workgroup, nameServers);
             if (!password.startsWith("/")) {
-                throw new Invalid("--password", "…", "the whole path of a file, which the agent reads: /…");
+                throw new Invalid("--password", "…", "the absolute path of a file that contains the password");
             }
             if (!user.matches("[^%\\p{Cntrl}]+")) {
-                throw new Invalid("--user", user.replaceFirst("(?s)%.*", "%…"), "a name without a password");
+                throw new Invalid("--user", user.replaceFirst("(?s)%.*", "%…"), "a user name without a password");
             }
             DefinitionRules.withDomain(known(group), domain);
             return session()
@@ -70,7 +73,7 @@ final class DomainVerbs extends Menu {
 
     @Command(
             name = "leave",
-            description = "Serve as a member of no domain again. Files of its users keep their numbers.",
+            description = "Leave the domain. Domain users lose access; their files keep their numeric owner IDs.",
             footer = {"", "Example: sfo domain leave g1"})
     static final class Leave extends Verb {
         @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
@@ -79,7 +82,7 @@ final class DomainVerbs extends Menu {
         @Override
         Answer run() {
             known(group);
-            if (!session().confirmed("let no user of its domain into " + group + " any more?", yes)) {
+            if (!session().confirmed("Remove group " + group + " from its domain? Domain users will lose access.", yes)) {
                 return Session.unchanged();
             }
             return session().await(operations().leaveDomain(group, operator()));

@@ -23,11 +23,11 @@ import sfo.protocol.model.Route;
 import sfo.protocol.model.Terms;
 
 /**
- * A group on its way to exist: what was typed and answered, and the rules over it. Pure.
+ * The input for a new group and its validation rules. Has no side effects.
  *
- * @param known all appliances that this one knows
- * @param surveys of those that answered
- * @param taken the failover addresses of other groups: which group has it
+ * @param known all appliances known to this appliance
+ * @param surveys the NIC and storage inventories of the members that responded
+ * @param taken the failover addresses of other groups, each mapped to its group
  */
 record GroupDraft(
         String name,
@@ -57,7 +57,7 @@ record GroupDraft(
         }
         terms.witnesses().stream()
                 .filter(members::contains)
-                .forEach(w -> broken.add("witness \"" + w + "\": expected another appliance than the members"));
+                .forEach(w -> broken.add("witness \"" + w + "\": expected an appliance that is not a member of the group"));
         Set<InetAddress> addresses = new LinkedHashSet<>();
         Set<Mac> macs = new LinkedHashSet<>();
         Set<String> devices = new LinkedHashSet<>();
@@ -65,15 +65,15 @@ record GroupDraft(
             checkSlot(slot, broken);
             slot.addresses().stream()
                     .filter(a -> !addresses.add(a.address()))
-                    .forEach(a -> broken.add("address \"" + a + "\": expected each failover address once"));
+                    .forEach(a -> broken.add("address \"" + a + "\": expected each failover address only once"));
             slot.mac()
                     .mac()
                     .filter(m -> !macs.add(m))
                     .ifPresent(
-                            m -> broken.add("MAC \"" + m + "\": expected one of its own for each failover interface"));
+                            m -> broken.add("MAC \"" + m + "\": expected a different MAC address for each failover interface"));
             slot.nics().forEach((member, nic) -> {
                 if (!devices.add(member + "=" + nic.device()) && nic.use() == Nic.Use.SPARE) {
-                    broken.add("NIC \"" + member + "=" + nic.device() + "\": a spare one carries one interface only");
+                    broken.add("NIC \"" + member + "=" + nic.device() + "\": a spare NIC can carry only one failover interface");
                 }
             });
         }
@@ -94,7 +94,7 @@ record GroupDraft(
             check(broken, () -> address(address));
             owner(address.address())
                     .ifPresent(owner ->
-                            broken.add("address \"" + address + "\": expected one that is free; it is " + owner));
+                            broken.add("address \"" + address + "\": expected an unused address, but it is used by " + owner));
         });
         for (boolean v6 : new boolean[] {false, true}) {
             List<String> family = slot.gateways().stream()
@@ -103,7 +103,7 @@ record GroupDraft(
                     .toList();
             if (family.size() > 1) {
                 broken.add("gateways \"" + String.join(" ", family) + "\" of " + slot.slot()
-                        + ": expected one of each family; further ways are " + option(slot, "route"));
+                        + ": expected at most one IPv4 and one IPv6 gateway; add other routes with " + option(slot, "route"));
             }
         }
         slot.gateways().forEach(gateway -> check(broken, () -> gateway(gateway, slot.addresses())));
@@ -118,12 +118,12 @@ record GroupDraft(
     /** Whose an address is by what this appliance knows; who else has it is asked on the wire. */
     private Optional<String> owner(InetAddress address) {
         if (taken.containsKey(address)) {
-            return Optional.of("group " + taken.get(address) + "'s");
+            return Optional.of("group " + taken.get(address));
         }
         for (Views.SurveyView survey : surveys) {
             for (Views.NicView nic : survey.nics()) {
                 if (nic.addresses().stream().anyMatch(text -> names(text, address))) {
-                    return Optional.of("that of " + survey.appliance() + " itself, on " + nic.device());
+                    return Optional.of("appliance " + survey.appliance() + " on " + nic.device());
                 }
             }
         }
@@ -155,10 +155,10 @@ record GroupDraft(
         List<String> notes = new ArrayList<>();
         members.stream()
                 .filter(m -> surveys.stream().noneMatch(s -> s.appliance().equals(m)))
-                .forEach(m -> notes.add("note: " + m + " did not answer, so its NICs could not be looked at"));
+                .forEach(m -> notes.add("note: " + m + " is not responding, so its NICs were not checked"));
         for (FailoverInterface slot : interfaces) {
             if (slot.gateways().isEmpty()) {
-                notes.add("note: " + slot.slot() + " has no gateway; nothing proves its wire when it opens");
+                notes.add("note: " + slot.slot() + " has no gateway, so its connectivity cannot be verified when it comes up");
             }
         }
         return notes;
@@ -166,7 +166,7 @@ record GroupDraft(
 
     static List<String> members(List<String> members, List<String> known) {
         for (String member : members) {
-            Names.name("member", member);
+            Names.appliance("member", member);
             if (!known.contains(member)) {
                 throw new Invalid("member", member, "one of " + String.join(", ", known));
             }
@@ -180,10 +180,10 @@ record GroupDraft(
     /** Sorted, each once. */
     static List<String> witnesses(List<String> witnesses, List<String> known) {
         for (String witness : witnesses) {
-            Names.name("witness", witness);
+            Names.appliance("witness", witness);
             if (!known.contains(witness)) {
                 throw new Invalid(
-                        "witness", witness, "one of " + String.join(", ", known) + " that is no member of the group");
+                        "witness", witness, "one of " + String.join(", ", known) + " that is not a member of the group");
             }
         }
         return witnesses.stream().distinct().sorted().toList();
@@ -191,7 +191,7 @@ record GroupDraft(
 
     Nic nic(String member, Nic nic) {
         if (!members.contains(member)) {
-            throw new Invalid("NIC", member + "=" + nic.device(), "a member: one of " + String.join(", ", members));
+            throw new Invalid("NIC", member + "=" + nic.device(), "a NIC of a member, one of " + String.join(", ", members));
         }
         Optional<Views.SurveyView> survey =
                 surveys.stream().filter(s -> s.appliance().equals(member)).findFirst();
@@ -215,7 +215,7 @@ record GroupDraft(
             throw new Invalid(
                     "NIC",
                     member + "=" + nic.device() + ",spare",
-                    "one that nothing uses (this one: " + found.use() + "); without \",spare\" it is shared");
+                    "an unused device (current use: " + found.use() + "); omit \",spare\" to share the device with the host");
         }
         return nic;
     }
@@ -242,7 +242,7 @@ record GroupDraft(
                 throw new Invalid("NIC", text, "APPLIANCE=DEVICE, such as a=eth0 or a=eth2,spare");
             }
             if (nics.put(text.substring(0, equals), nic(text.substring(equals + 1))) != null) {
-                throw new Invalid("NIC", text, "one for each member of each failover interface");
+                throw new Invalid("NIC", text, "only one NIC per member for each failover interface");
             }
         }
         return nics;
@@ -261,7 +261,7 @@ record GroupDraft(
                 host = (host << 8) | (octet & 0xff);
             }
             if ((host & all) == 0 || (host & all) == all) {
-                throw new Invalid("address", address, "a host's address, not the network's own or its broadcast");
+                throw new Invalid("address", address, "a host address, not the network or broadcast address");
             }
         }
         if ((octets[0] & 0xf0) == 0xf0 && octets.length == 4) {
@@ -275,7 +275,7 @@ record GroupDraft(
             throw new Invalid("gateway", gateway.getHostAddress(), "an address in the network of " + addresses);
         }
         if (addresses.stream().anyMatch(a -> a.address().equals(gateway))) {
-            throw new Invalid("gateway", gateway.getHostAddress(), "another host than the failover address itself");
+            throw new Invalid("gateway", gateway.getHostAddress(), "an address other than the failover address");
         }
         return gateway;
     }
@@ -287,12 +287,12 @@ record GroupDraft(
             throw new Invalid("route", text, "NET/PREFIX=VIA, such as 10.9.0.0/16=10.77.0.1");
         }
         if (text.startsWith("0.0.0.0/") || text.startsWith("::/")) {
-            throw new Invalid("route", text, "the default route to be given as --gateway VIA");
+            throw new Invalid("route", text, "a specific network; set the default route with --gateway");
         }
         Cidr to = Cidr.parse(text.substring(0, equals));
         InetAddress via = Cidr.literal("route", text.substring(equals + 1));
         if (via.getAddress().length != to.address().getAddress().length) {
-            throw new Invalid("route", text, "a next hop of the same family");
+            throw new Invalid("route", text, "a next hop of the same address family");
         }
         return new Route(to, via);
     }

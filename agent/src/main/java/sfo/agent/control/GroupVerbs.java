@@ -22,7 +22,7 @@ import sfo.protocol.model.MacChoice;
 
 @Command(
         name = "group",
-        description = "The groups: appliances that share failover interfaces and what travels with them.",
+        description = "Manage groups: sets of appliances that can take over the same failover interfaces, volumes and shares.",
         subcommands = {
             GroupVerbs.Create.class,
             GroupVerbs.Show.class,
@@ -37,13 +37,14 @@ final class GroupVerbs extends Menu {
             name = "create",
             abbreviateSynopsis = true,
             description = {
-                "Make a group, verified with every member, and start it on its home.",
-                "Asks for what is missing, one question at a time; shows a summary and asks before it acts."
+                "Create a group, verify it on every member and start it on its home appliance.",
+                "The command prompts for missing values, shows a summary and asks for confirmation."
             },
             footer = {
                 "",
-                "A NIC is APPLIANCE=DEVICE: a macvlan goes on it, and it stays the host's own. With \",spare\" the device"
-                        + " itself moves into the group host; nothing else may use it.",
+                "Specify a NIC as APPLIANCE=DEVICE. The agent creates a macvlan on the device, and the host can"
+ + " still use it. With \",spare\", the device itself moves into the group's network namespace and"
+ + " must not be used for anything else.",
                 "",
                 "Examples:",
                 "  sfo group create",
@@ -53,7 +54,7 @@ final class GroupVerbs extends Menu {
                 "      --fo1-nic a=eth3 --fo1-nic b=eth3 --fo1-address 10.78.0.100/24"
             })
     static final class Create extends Verb {
-        @Parameters(arity = "0..1", paramLabel = "NAME", description = "The group's name: a-z 0-9 - _")
+        @Parameters(arity = "0..1", paramLabel = "NAME", description = "The group's name: up to 32 of the characters a-z, 0-9, - and _.")
         @Nullable
         String name;
 
@@ -66,16 +67,16 @@ final class GroupVerbs extends Menu {
             GroupDefinition group = draft.checked();
             session().console.err(Render.summary(group, session().console.width()));
             draft.notes().forEach(note -> session().console.err(note + "\n"));
-            if (!session().confirmed("create group " + group.name() + "?", yes)) {
+            if (!session().confirmed("Create group " + group.name() + "?", yes)) {
                 return Session.unchanged();
             }
-            return follow("creation", group.name(), news -> operations().createGroup(group, operator(), news));
+            return follow("group creation", group.name(), news -> operations().createGroup(group, operator(), news));
         }
     }
 
     @Command(
             name = "show",
-            description = "One group: its state, members, interfaces, volumes, shares, backups, and what is wrong.",
+            description = "Show a group's state, members, interfaces, volumes, shares, backups and problems.",
             footer = {"", "Example: sfo group show g1 -v"})
     static final class Show extends Verb {
         @Parameters(arity = "0..1", paramLabel = "GROUP", description = "The group's name.")
@@ -109,10 +110,10 @@ final class GroupVerbs extends Menu {
     @Command(
             name = "set",
             description = {
-                "Change a group's MAC; or its lease and who votes on it; or which kernel servers it has; or forget a pattern of what"
-                        + " is to travel.",
-                "While the group is served, clients reach a new MAC as soon as it is announced. A new lease or witness holds"
-                        + " beside the former ones until a majority of those who vote knows it."
+                "Change a group's MAC address, lease, witnesses or kernel servers, or remove a volume pattern.",
+                "On a running group, clients can reach a new MAC address as soon as it is announced. After a"
+ + " lease or witness change, both the old and the new quorum settings apply until a majority of the"
+ + " voters has the new ones."
             },
             footer = {
                 "",
@@ -136,52 +137,54 @@ final class GroupVerbs extends Menu {
                 arity = "0..1",
                 fallbackValue = "",
                 description =
-                        "The failover MAC: given, derived from the group's name and members, or each member's own.")
+                        "Set the failover MAC address. With auto, it is derived from the group's name and members. With"
+ + " none, each member uses its own.")
         @Nullable
         String mac;
 
-        @Option(names = "--slot", paramLabel = "fo0|fo1", description = "Which failover interface; fo0 by default.")
+        @Option(names = "--slot", paramLabel = "fo0|fo1", description = "The failover interface that --mac applies to. Default: fo0.")
         String slot = "fo0";
 
         @Option(
                 names = "--lease",
                 paramLabel = "SECONDS|off",
-                description = "The isolation lease, 4 to 120; off: the group has none.")
+                description = "Set the isolation lease to 4 to 120 seconds, or disable it with off.")
         @Nullable
         String lease;
 
         @Option(
                 names = "--witness",
                 paramLabel = "APPLIANCE",
-                description = "One more that votes and never serves; may be repeated.")
+                description = "Add a witness, which votes but never serves the group. Can be repeated.")
         List<String> more = new ArrayList<>();
 
         @Option(
                 names = "--no-witness",
                 paramLabel = "APPLIANCE",
-                description = "A witness that is to vote no more; may be repeated.")
+                description = "Remove a witness. Can be repeated.")
         List<String> fewer = new ArrayList<>();
 
         @Option(
                 names = "--kernel",
                 paramLabel = "nfs|iscsi",
                 description =
-                        "Serve by the kernel (nfsd, LIO) in the place of NFS-Ganesha or tgt; before there is any share or"
-                                + " target of the kind.")
+                        "Use the kernel server (nfsd or LIO) instead of NFS-Ganesha or tgt. The group must not have any"
+ + " share or target of that protocol yet.")
         @Nullable
         String kernel;
 
         @Option(
                 names = "--no-kernel",
                 paramLabel = "nfs|iscsi",
-                description = "Serve by NFS-Ganesha or tgt again; likewise.")
+                description = "Use NFS-Ganesha or tgt instead of the kernel server. The group must not have any share or target"
+ + " of that protocol.")
         @Nullable
         String noKernel;
 
         @Option(
                 names = "--no-pattern",
                 paramLabel = "PATTERN",
-                description = "One of sfo cdp create that is to be forgotten; what travels by it travels on.")
+                description = "Remove a volume pattern stored by the cdp create command. Volumes that it added stay in the group.")
         @Nullable
         String pattern;
 
@@ -193,7 +196,7 @@ final class GroupVerbs extends Menu {
                     .count();
             if (alone > 0 && (alone > 1 || mac != null || lease != null || !more.isEmpty() || !fewer.isEmpty())) {
                 throw new Session.Usage(
-                        "--no-pattern, --kernel or --no-kernel beside others: expected one change at a time");
+                        "--no-pattern, --kernel and --no-kernel cannot be combined with other changes; make one change at a time");
             }
             String server = kernel == null ? noKernel : kernel;
             if (server != null) {
@@ -209,7 +212,7 @@ final class GroupVerbs extends Menu {
                 return changeMac(group);
             }
             if (mac != null) {
-                throw new Session.Usage("-m beside --lease, --witness or --no-witness: expected one change at a time");
+                throw new Session.Usage("-m cannot be combined with --lease, --witness or --no-witness; make one change at a time");
             }
             return changeTerms(group);
         }
@@ -223,7 +226,7 @@ final class GroupVerbs extends Menu {
                     GroupDraft.witnesses(more, known),
                     List.copyOf(fewer));
             GroupDefinition changed = DefinitionRules.withTerms(group, change);
-            String question = "change group " + group.name() + " to "
+            String question = "Change group " + group.name() + " to "
                     + changed.lease()
                             .map(l -> "a lease of " + l.seconds() + " s")
                             .orElse("no lease")
@@ -255,7 +258,7 @@ final class GroupVerbs extends Menu {
             }
             String given = mac == null || mac.isEmpty() ? askedMac(chosen) : mac;
             MacChoice choice = GroupDraft.mac(given, group.name(), chosen.slot(), group.members());
-            String question = "change the MAC of " + group.name() + " " + slot + " to "
+            String question = "Change the MAC address of " + group.name() + " " + slot + " to "
                     + choice.mac().map(Mac::value).orElse("each member's own") + "?";
             if (!session().confirmed(question, yes)) {
                 return Session.unchanged();
@@ -265,7 +268,7 @@ final class GroupVerbs extends Menu {
 
         private String askedMac(FailoverInterface chosen) {
             if (!session().console.canAsk()) {
-                throw new Session.Usage("-m lacks its value: expected a MAC, auto or none");
+                throw new Session.Usage("-m requires a value: expected a MAC address, auto or none");
             }
             return session()
                     .ask(
@@ -278,8 +281,9 @@ final class GroupVerbs extends Menu {
     @Command(
             name = "destroy",
             description = {
-                "Stop serving a group and forget it on every member.",
-                "Device-backed volumes keep their data; files that the agent made for volumes are removed."
+                "Stop a group and remove its definition from every member.",
+                "Warning: backing files that the agent created for volumes are deleted with all their data."
+ + " Volumes on devices keep their data."
             },
             footer = {"", "Example: sfo group destroy g1"})
     static final class Destroy extends Verb {
@@ -290,19 +294,20 @@ final class GroupVerbs extends Menu {
         @Override
         Answer run() {
             GroupDefinition group = known(group(name));
-            String question = "destroy group " + group.name() + " with "
+            String question = "Destroy group " + group.name() + " with "
                     + group.volumes().size() + " volumes and " + group.shares().size() + " shares"
                     + (group.targets().isEmpty()
                             ? ""
                             : " and " + group.targets().size() + " iSCSI targets")
                     + (group.services().isEmpty()
-                            ? "?"
-                            : " and " + group.services().size() + " auto-services?");
+                            ? ""
+                            : " and " + group.services().size() + " auto-services")
+ + "? Backing files created by the agent will be deleted with all their data.";
             if (!session().confirmed(question, yes)) {
                 return Session.unchanged();
             }
             return follow(
-                    "destruction", group.name(), news -> operations().destroyGroup(group.name(), operator(), news));
+                    "group removal", group.name(), news -> operations().destroyGroup(group.name(), operator(), news));
         }
     }
 }

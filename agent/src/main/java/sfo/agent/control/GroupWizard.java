@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.Cidr;
@@ -17,10 +18,7 @@ import sfo.protocol.model.Names;
 import sfo.protocol.model.Nic;
 import sfo.protocol.model.Terms;
 
-/**
- * Asks for what {@code group create} was not told, one question at a time, each with what was found as its default.
- * Without somebody to ask, what has no default is a usage error that names all options that are missing.
- */
+/** Prompts for missing {@code group create} arguments. Without a terminal, reports all of them in one usage error. */
 final class GroupWizard {
     /** The options of one failover interface, as typed. */
     private record Slot(
@@ -35,6 +33,9 @@ final class GroupWizard {
             return name.equals("fo0") ? "--" + what : "--" + name + "-" + what;
         }
     }
+
+    /** The gap in "ADDRESS MASK". No host address starts with 255 or 0, so a second address never matches. */
+    private static final Pattern SEPARATE_MASK = Pattern.compile(" +(?:/ *|(?=(?:255|0)\\.|\\d{1,3}(?:[ ,]|$)))");
 
     private final Session session;
     private final boolean canAsk;
@@ -52,7 +53,7 @@ final class GroupWizard {
         refuseIfMissing(givenName, form);
         String name = givenName != null
                 ? Names.name("group", givenName)
-                : session.ask("name of the group", "", n -> Names.name("group", n));
+                : session.ask("group name", "", n -> Names.name("group", n));
         List<String> members = form.members.isEmpty()
                 ? session.ask("members", String.join(" ", known), t -> GroupDraft.members(split(t), known))
                 : GroupDraft.members(form.members, known);
@@ -107,14 +108,14 @@ final class GroupWizard {
         }
         if (!canAsk && !missing.isEmpty()) {
             throw new Session.Usage(
-                    "missing: " + String.join(", ", missing) + ". On a terminal they would be asked for");
+                    "missing arguments: " + String.join(", ", missing) + ". Add them, or run the command on a terminal to be prompted");
         }
     }
 
     /** Only for somebody who is being led anyway: who typed all of the first interface means one. */
     private boolean wantsSecond(GroupForm form) {
         return (form.nics.isEmpty() || form.addresses.isEmpty())
-                && session.ask("a second failover interface? yes or no", "no", answer -> {
+                && session.ask("add a second failover interface? (yes or no)", "no", answer -> {
                     return switch (answer.toLowerCase(Locale.ROOT)) {
                         case "y", "yes" -> true;
                         case "n", "no" -> false;
@@ -165,12 +166,12 @@ final class GroupWizard {
 
     private String home(@Nullable String given, List<String> members) {
         if (given != null) {
-            return Names.name("home", given);
+            return Names.appliance("home", given);
         }
         if (!askAll) {
             return members.get(0);
         }
-        return session.ask("home, the member that it belongs to when all is well", members.get(0), h -> {
+        return session.ask("home appliance (normally serves the group)", members.get(0), h -> {
             if (!members.contains(h)) {
                 throw new Invalid("home", h, "one of " + String.join(", ", members));
             }
@@ -240,12 +241,11 @@ final class GroupWizard {
 
     private List<Cidr> typed(String text) {
         List<Cidr> addresses = new ArrayList<>();
-        for (String one : split(text)) {
-            int slash = one.indexOf('/');
+        for (String one : split(SEPARATE_MASK.matcher(text).replaceAll("/"))) {
             addresses.add(GroupDraft.address(
-                    slash < 0
-                            ? Cidr.of(Cidr.literal("address", one).getHostAddress(), askMask(one))
-                            : Cidr.of(one.substring(0, slash), one.substring(slash + 1))));
+                    one.contains("/")
+                            ? Cidr.parse(one)
+                            : Cidr.of(Cidr.literal("address", one).getHostAddress(), askMask(one))));
         }
         return addresses;
     }
@@ -294,7 +294,7 @@ final class GroupWizard {
         }
         boolean bare = slot.mac() != null;
         if (bare && !canAsk) {
-            throw new Session.Usage(slot.option("mac") + " lacks its value: expected a MAC, auto or none");
+            throw new Session.Usage(slot.option("mac") + " requires a value: expected a MAC address, auto or none");
         }
         if (!bare && (!askAll || !slot.addresses().isEmpty())) {
             return "auto";

@@ -6,7 +6,7 @@ import picocli.CommandLine.Parameters;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 
-/** The words that the launcher carries out without an agent; here only their pages. */
+/** Help pages for the subcommands that the launcher runs as separate programs. */
 final class LauncherVerbs {
     private LauncherVerbs() {}
 
@@ -14,15 +14,16 @@ final class LauncherVerbs {
         @Override
         Answer run() {
             return Answer.of(
-                    ExitCode.USAGE, "This verb starts a program of its own: type it at the launcher, bin/sfo, itself.");
+                    ExitCode.USAGE, "This command cannot run through the control socket. Run it directly with the bin/sfo launcher.");
         }
     }
 
     @Command(
             name = "agent",
             description = {
-                "Run the agent of this appliance, in the foreground.",
-                "Stopping it stops nothing that is served; started again, it takes up what it had begun."
+                "Run this appliance's agent in the foreground.",
+                "Stopping the agent does not interrupt service to clients. After a restart, the agent resumes"
+ + " unfinished operations."
             },
             footer = {
                 "",
@@ -33,34 +34,36 @@ final class LauncherVerbs {
             },
             subcommands = Keys.class)
     static final class Agent extends Launched {
-        @Option(names = "--config", paramLabel = "FILE", description = "The settings of this appliance.")
+        @Option(names = "--config", paramLabel = "FILE", description = "Read this appliance's settings from FILE.")
         String config = "";
 
         @Option(
                 names = "--witness",
-                description = "An agent that only votes, and needs no root; its settings say witness = true, too.")
+                description = "Run as a witness, which only votes and does not need root. The settings file must also contain"
+ + " witness = true.")
         boolean witness;
     }
 
     @Command(
             name = "keys",
-            description = "Make the authority, keys and certificates that agents know one another by.",
+            description = "Create the certificate authority, keys and certificates that agents use to authenticate each other.",
             footer = {
                 "",
                 "Example: sfo agent keys --out DIR a b",
-                "Copy to each appliance its own key and certificate, and ca.crt; keep ca.key elsewhere."
+                "Copy each appliance's key and certificate, and ca.crt, to that appliance. Keep ca.key off the"
+ + " appliances."
             })
     static final class Keys extends Launched {
-        @Option(names = "--out", paramLabel = "DIR", description = "Where the files go.")
+        @Option(names = "--out", paramLabel = "DIR", description = "Write the files to this directory.")
         String out = "";
 
-        @Parameters(paramLabel = "APPLIANCE", arity = "1..*", description = "The appliances' names.")
+        @Parameters(paramLabel = "APPLIANCE", arity = "1..*", description = "The names of the appliances.")
         String[] appliances = {};
     }
 
     @Command(
             name = "demo",
-            description = "A group on this machine: serve, kill, fail over, undo; prints what clients saw.",
+            description = "Demonstrate a failover and a failback on this machine, and report what clients saw.",
             footer = {"", "Example: sfo demo"})
     static final class Demo extends Launched {
         @Parameters(hidden = true, arity = "0..*")

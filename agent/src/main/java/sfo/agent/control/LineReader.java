@@ -5,14 +5,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Optional;
 
-/** Bytes as they arrive, cut into lines of bounded length; keeps no more than one. */
+/** Splits incoming bytes into lines of bounded length. Buffers at most one line. */
 final class LineReader {
     /** The line is longer than allowed. */
     static final class TooLong extends Exception {
         private static final long serialVersionUID = 1L;
 
         TooLong(int most) {
-            super("a line of more than " + most + " bytes");
+            super("request line has more than " + most + " bytes");
         }
     }
 

@@ -15,7 +15,7 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Nic;
 
-/** {@code sfo group add|remove|replace}: who is a member of a group that exists. */
+/** {@code sfo group add|remove|replace}: changes the members of an existing group. */
 final class MembersVerbs {
     private MembersVerbs() {}
 
@@ -24,12 +24,12 @@ final class MembersVerbs {
         @Option(
                 names = "--nic",
                 paramLabel = "DEVICE[,spare]",
-                description = "Where the new member puts the failover interface; by default the device that the member"
-                        + " which it replaces, or the home, has for it.")
+                description = "The network device for the failover interface on the new member. Default: the device used by the"
+ + " replaced member, or by the home appliance.")
         @Nullable
         String nic;
 
-        @Option(names = "--fo1-nic", paramLabel = "DEVICE[,spare]", description = "Likewise the second one.")
+        @Option(names = "--fo1-nic", paramLabel = "DEVICE[,spare]", description = "The network device for the second failover interface, in the same form as --nic.")
         @Nullable
         String nic1;
 
@@ -52,8 +52,8 @@ final class MembersVerbs {
         @Option(
                 names = "--override",
                 paramLabel = "REASON",
-                description = "Do it although those who are to know of it first, a majority of the present members, are"
-                        + " not heard: they are gone for good. Kept, and shown until sfo resolve acknowledges it.")
+                description = "Proceed even if a majority of the current members cannot be reached. Use this only if they are"
+ + " permanently gone. REASON is recorded and shown until it is acknowledged with: sfo resolve")
         @Nullable
         String override;
 
@@ -69,7 +69,7 @@ final class MembersVerbs {
                 String question) {
             String name = known(group).name();
             if (override != null && override.isBlank()) {
-                throw new Invalid("--override", override, "the reason in words; it is kept");
+                throw new Invalid("--override", override, "a non-empty reason, which is recorded in the history");
             }
             in.filter(appliance -> !operations().appliances().contains(appliance))
                     .ifPresent(appliance -> {
@@ -88,12 +88,13 @@ final class MembersVerbs {
     @Command(
             name = "add",
             description = {
-                "One more appliance that can take the group over. Typed on its holder; nothing that is served changes.",
-                "A group with mirrored volumes has two members: each mirror has two sides."
+                "Add an appliance that can take over the group.",
+"Run this command on the active appliance. Clients are not affected.",
+                "A group with mirrored volumes is limited to two members, because each mirror has two replicas."
             },
             footer = {"", "Example: sfo group add g1 c --nic eth0"})
     static final class Add extends Change {
-        @Parameters(index = "1", paramLabel = "APPLIANCE", description = "The new member.")
+        @Parameters(index = "1", paramLabel = "APPLIANCE", description = "The appliance to add.")
         String member = "";
 
         @Mixin
@@ -106,19 +107,20 @@ final class MembersVerbs {
                     Optional.of(member),
                     form.nics(),
                     Map.of(),
-                    "make " + member + " a member of group " + group + "?");
+                    "Add " + member + " to group " + group + "?");
         }
     }
 
     @Command(
             name = "remove",
             description = {
-                "One appliance less. Typed on the holder, which stays a member itself.",
-                "What the others have to know first they are told: a majority of the former and of the remaining members."
+                "Remove an appliance from a group.",
+"Run this command on the active appliance, which cannot itself be removed.",
+                "A majority of the former members and a majority of the remaining members must acknowledge the change."
             },
             footer = {"", "Example: sfo group remove g1 c"})
     static final class Remove extends Change {
-        @Parameters(index = "1", paramLabel = "APPLIANCE", description = "Who is to be no member any more.")
+        @Parameters(index = "1", paramLabel = "APPLIANCE", description = "The appliance to remove from the group.")
         String member = "";
 
         @Override
@@ -128,17 +130,20 @@ final class MembersVerbs {
                     Optional.empty(),
                     Map.of(),
                     Map.of(),
-                    "take " + member + " out of group " + group + "?");
+                    "Remove " + member + " from group " + group + "?");
         }
     }
 
     @Command(
             name = "replace",
             description = {
-                "One appliance in the place of another, also as the home. Typed on the holder; clients notice nothing.",
-                "Mirrors go to the new one: until they are in sync there, the group can't be taken over. What the former"
-                        + " one has of volumes stays on it.",
-                "With the same name twice: rebuild the missing replicas of a standby that was reinstalled or has a new disk, or change its NIC."
+                "Replace a member with another appliance.",
+"Run this command on the active appliance. Clients are not affected. If OLD is the home"
+ + " appliance, NEW becomes the home.",
+                "Mirrored volumes are copied to NEW. Failover is unavailable until its replicas are up to date."
+ + " The data on OLD is not erased.",
+                "Give the same name twice to rebuild the missing replicas of a standby that was reinstalled or"
+ + " has a new disk, or to change its NIC."
             },
             footer = {
                 "",
@@ -148,10 +153,10 @@ final class MembersVerbs {
                 "  sfo group replace g1 a c --backing tank=/dev/vg0/tank --override \"a burnt down\""
             })
     static final class Replace extends Change {
-        @Parameters(index = "1", paramLabel = "OLD", description = "Who is to be no member any more.")
+        @Parameters(index = "1", paramLabel = "OLD", description = "The appliance to remove from the group.")
         String old = "";
 
-        @Parameters(index = "2", paramLabel = "NEW", description = "Who takes its place.")
+        @Parameters(index = "2", paramLabel = "NEW", description = "The appliance that replaces OLD.")
         String member = "";
 
         @Mixin
@@ -161,10 +166,10 @@ final class MembersVerbs {
                 names = "--backing",
                 paramLabel = "VOLUME=PATH",
                 description =
-                        "The device or file below a volume's replica on the new one; by default a file of its own.")
+                        "The backing device or file for a volume's replica on NEW. Default: a file that the agent creates.")
         List<String> backing = new ArrayList<>();
 
-        @Option(names = "--wipe", description = "Erase existing data on the new backings. Intact replicas are kept.")
+        @Option(names = "--wipe", description = "Erase existing data on the new backing devices or files. Intact replicas are kept.")
         boolean wipe;
 
         @Override
@@ -179,7 +184,7 @@ final class MembersVerbs {
                     Optional.of(member),
                     form.nics(),
                     backings(backing),
-                    (old.equals(member) ? "rebuild " + member : "replace " + old + " by " + member) + " in group "
+                    (old.equals(member) ? "Rebuild " + member : "Replace " + old + " with " + member) + " in group "
                             + group + "?");
         }
     }

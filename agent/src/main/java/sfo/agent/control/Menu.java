@@ -5,12 +5,12 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** A word that only leads to others: alone it is a usage error that shows them. */
+/** A command that only groups subcommands. Running it without one is a usage error that lists them. */
 abstract class Menu implements Runnable {
     @Option(
             names = {"-h", "--help"},
             usageHelp = true,
-            description = "Show this page.")
+            description = "Show this help and exit.")
     boolean help;
 
     @Spec
@@ -21,6 +21,6 @@ abstract class Menu implements Runnable {
         CommandLine line = spec.commandLine();
         throw new CommandLine.ParameterException(
                 line,
-                "expected one of: " + String.join(", ", line.getSubcommands().keySet()));
+                "missing command: expected one of " + String.join(", ", line.getSubcommands().values().stream().map(CommandLine::getCommandName).distinct().toList()));
     }
 }

@@ -22,7 +22,7 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Invalid;
 
-/** What a verb works with: its operator, the agent's operations, and how both are waited for. */
+/** The context of one request: the user, the console and the agent's operations, with helpers to wait and prompt. */
 final class Session {
     /** The words make no request. The text names the value, what was expected, and the option. */
     static final class Usage extends RuntimeException {
@@ -83,7 +83,7 @@ final class Session {
             return finished(future);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new Console.Gone("the agent is ending");
+            throw new Console.Gone("the agent is shutting down");
         } catch (ExecutionException e) {
             throw failed(e);
         }
@@ -114,7 +114,7 @@ final class Session {
             return result;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new Console.Gone("the agent is ending");
+            throw new Console.Gone("the agent is shutting down");
         }
     }
 
@@ -127,7 +127,7 @@ final class Session {
 
     private static <T> T finished(CompletableFuture<T> future) {
         if (!future.isDone()) {
-            throw new Console.Gone("the operator left");
+            throw new Console.Gone("the client disconnected");
         }
         try {
             return future.get(0, TimeUnit.SECONDS);
@@ -135,7 +135,7 @@ final class Session {
             throw failed(e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new Console.Gone("the agent is ending");
+            throw new Console.Gone("the agent is shutting down");
         }
     }
 
@@ -150,7 +150,7 @@ final class Session {
         while (true) {
             Optional<String> typed = console.ask(shown);
             if (typed.isEmpty()) {
-                throw new Usage("the input ended at the question \"" + question + "\"; nothing was done");
+                throw new Usage("input ended at the prompt \"" + question + "\". No changes were made.");
             }
             String value = typed.get().strip();
             try {
@@ -167,7 +167,7 @@ final class Session {
             return true;
         }
         if (!console.canAsk()) {
-            throw new Usage("\"" + question + "\" can't be asked without a terminal: add -y to say yes");
+            throw new Usage("cannot prompt without a terminal; add -y to confirm: " + question);
         }
         return ask(question, "no", answer -> {
             return switch (answer.toLowerCase(java.util.Locale.ROOT)) {
@@ -184,6 +184,6 @@ final class Session {
     }
 
     static Answer unchanged() {
-        return new Answer(ExitCode.REFUSED, "Nothing was done.", List.of(), Optional.empty());
+        return new Answer(ExitCode.REFUSED, "No changes were made.", List.of(), Optional.empty());
     }
 }

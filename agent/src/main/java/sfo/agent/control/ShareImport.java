@@ -27,8 +27,9 @@ import sfo.protocol.model.Volume;
 @Command(
         name = "import",
         description = {
-            "Take the shares of other servers into a group, all in one change; their files are on its volumes already.",
-            "Shows first what becomes of each, and what is not carried over."
+            "Import shares from Samba or NFS configuration files in a single change.",
+            "The shared data must already be on the group's volumes. The command first shows how each share"
+ + " will be imported and what will be skipped."
         },
         footer = {
             "",
@@ -47,25 +48,25 @@ final class ShareImport extends Verb {
             arity = "1..*",
             paramLabel = "FILE",
             description =
-                    "Settings of Samba (smb.conf), the kernel's NFS server (exports) or NFS-Ganesha (ganesha.conf).")
+                    "A configuration file of Samba (smb.conf), the kernel NFS server (exports) or NFS-Ganesha (ganesha.conf).")
     List<String> files = new ArrayList<>();
 
     @Option(
             names = "--root",
-            paramLabel = "OLD=VOLUME[:FOLDER]",
+            paramLabel = "OLD=VOLUME[:DIRECTORY]",
             description =
-                    "What was below the folder OLD is on that volume now, or in a folder of it; may be repeated. By"
-                            + " default only what lies where the group's volumes are mounted is found.")
+                    "Map the old directory OLD to a volume, or to a directory on it. Can be repeated. By default,"
+ + " only paths under the mount points of the group's volumes are imported.")
     List<String> roots = new ArrayList<>();
 
     @Option(
             names = "--volume",
             paramLabel = "VOLUME",
-            description = "All else is on that volume, by its whole path: as --root /=VOLUME.")
+            description = "Map all other paths to this volume, keeping their full path. Same as --root /=VOLUME.")
     @Nullable
     String volume;
 
-    @Option(names = "--dry-run", description = "Only show what would be done.")
+    @Option(names = "--dry-run", description = "Show what would be imported, without making changes.")
     boolean dryRun;
 
     @Override
@@ -82,16 +83,16 @@ final class ShareImport extends Verb {
         }
         Import.View view = ImportRules.decided(definition, places, items, this::isThere);
         if (view.shares().isEmpty()) {
-            return Answer.refused("nothing was imported: no share is left to take", List.of())
+            return Answer.refused("nothing was imported: no importable shares were found", List.of())
                     .with(view);
         }
         if (dryRun) {
-            return Answer.done(count(view) + " would be taken; nothing was done", view);
+            return Answer.done(count(view) + " would be imported. No changes were made.", view);
         }
         if (!yes) {
             session().console.err(render(view));
         }
-        if (!session().confirmed("take " + count(view) + " into " + group + "?", yes)) {
+        if (!session().confirmed("Import " + count(view) + " into group " + group + "?", yes)) {
             return Session.unchanged();
         }
         Requests.NewShares shares = new Requests.NewShares(
@@ -135,7 +136,7 @@ final class ShareImport extends Verb {
         Map<String, List<String>> warned = new LinkedHashMap<>();
         Table left = new Table("");
         if (!view.shares().isEmpty()) {
-            taken.row("WAS", "SHARE", "TYPE", "VOLUME", "PATH", "ACCESS", "CLIENTS");
+            taken.row("OLD PATH", "SHARE", "TYPE", "VOLUME", "PATH", "ACCESS", "CLIENTS");
         }
         for (Import.Taken one : view.shares()) {
             ShareVerbs.row(taken, one.path(), one.share().as(1));
@@ -144,13 +145,13 @@ final class ShareImport extends Verb {
                         .add(one.share().name());
             }
             if (!one.lost().isEmpty()) {
-                left.row(one.share().name(), "taken without " + String.join("; ", one.lost()));
+                left.row(one.share().name(), "imported without " + String.join("; ", one.lost()));
             }
         }
         view.skipped().forEach(one -> left.row(one.what(), one.why()));
         int width = session().console.width();
         String rest = left.text(width);
-        String title = "\nNot carried over; a share can be made by hand, too: sfo share create\n";
+        String title = "\nNot imported (to add a share manually, run: sfo share create):\n";
         Table warnings = new Table("");
         warned.forEach((warning, shares) -> warnings.row("warning:", String.join(", ", shares) + ": " + warning));
         return taken.text(width)

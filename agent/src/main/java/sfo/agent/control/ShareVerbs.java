@@ -13,7 +13,6 @@ import picocli.CommandLine.Parameters;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
-import sfo.protocol.model.Cidr;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
@@ -21,7 +20,7 @@ import sfo.protocol.model.Share;
 
 @Command(
         name = "share",
-        description = "SMB shares and NFS exports that travel with a group.",
+        description = "Manage a group's SMB shares and NFS exports.",
         subcommands = {
             ShareVerbs.Create.class,
             ShareImport.class,
@@ -34,19 +33,19 @@ final class ShareVerbs extends Menu {
         @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
         String group = "";
 
-        @Parameters(index = "1", paramLabel = "NAME", description = "The SMB share, or the NFS pseudo path.")
+        @Parameters(index = "1", paramLabel = "NAME", description = "The SMB share name or NFS pseudo path.")
         String name = "";
 
-        @Option(names = "--smb", description = "An SMB share.")
+        @Option(names = "--smb", description = "Select the SMB protocol.")
         boolean smb;
 
-        @Option(names = "--nfs", description = "An NFS export.")
+        @Option(names = "--nfs", description = "Select the NFS protocol.")
         boolean nfs;
 
         /** As given; else the only one that the name has; else as answered. */
         final Share.Protocol protocol(List<Share> named) {
             if (smb && nfs) {
-                throw new Session.Usage("--smb and --nfs: expected one of them; for both, make two shares");
+                throw new Session.Usage("--smb and --nfs cannot be combined; to use both protocols, create two shares");
             }
             if (smb || nfs) {
                 return smb ? Share.Protocol.SMB : Share.Protocol.NFS;
@@ -88,7 +87,8 @@ final class ShareVerbs extends Menu {
 
     @Command(
             name = "create",
-            description = "Share a folder of a travelling volume; made on the holder, in effect at once.",
+            description = "Share a directory of a volume over SMB or NFS. Run this command on the active appliance. The"
+ + " share is available immediately.",
             footer = {
                 "",
                 "Examples:",
@@ -96,41 +96,42 @@ final class ShareVerbs extends Menu {
                 "  sfo share create g1 build --nfs --volume tank --path build --client 10.77.0.0/24 --read-only"
             })
     static final class Create extends OnShare {
-        @Option(names = "--volume", paramLabel = "VOLUME", description = "The volume it lies on.")
+        @Option(names = "--volume", paramLabel = "VOLUME", description = "The volume that contains the directory. Optional if the group has only one volume.")
         @Nullable
         String volume;
 
         @Option(
                 names = "--path",
                 paramLabel = "PATH",
-                description = "The folder, relative to the volume's root; by default \"data\".")
+                description = "The directory to share, relative to the volume's root. Default: data.")
         String path = "";
 
-        @Option(names = "--read-only", description = "Clients may only read.")
+        @Option(names = "--read-only", description = "Make the share read-only.")
         boolean readOnly;
 
-        @Option(names = "--guest", description = "Without a user name and password.")
+        @Option(names = "--guest", description = "Allow access without a user name and password.")
         boolean guest;
 
         @Option(
                 names = "--client",
                 paramLabel = "ADDRESS|NET/PREFIX",
-                description = "Who may come; may be repeated; by default everyone.")
+                description = "Allow access only from this address or network. PREFIX is a prefix length or a dotted netmask."
+ + " Can be repeated. Default: all clients.")
         List<String> clients = new ArrayList<>();
 
-        @Option(names = "--option", paramLabel = "KEY=VALUE", description = "A further setting of the server.")
+        @Option(names = "--option", paramLabel = "KEY=VALUE", description = "Set an additional option of the SMB or NFS server for this share. Can be repeated.")
         Map<String, String> options = new LinkedHashMap<>();
 
         @Override
         Answer run() {
             Names.name("group", group);
             Names.share(name);
-            clients.forEach(Cidr::client);
+            List<String> allowed = normalizedClients(clients);
             GroupDefinition definition = known(group);
             Share.Protocol protocol = protocol(List.of());
             String chosen = volume(volume, definition);
             Requests.NewShare share =
-                    new Requests.NewShare(name, protocol, chosen, path, readOnly, guest, clients, options);
+                    new Requests.NewShare(name, protocol, chosen, path, readOnly, guest, allowed, options);
             // the rules of a share, applied before anything is sent
             share.as(1);
             return session()
@@ -140,10 +141,10 @@ final class ShareVerbs extends Menu {
 
     @Command(
             name = "list",
-            description = "The shares of a group, or of all.",
+            description = "List SMB shares and NFS exports.",
             footer = {"", "Example: sfo share list g1"})
     static final class ListVerb extends LookVerbs.Look {
-        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Only this group.")
+        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Show only this group.")
         @Nullable
         String group;
 
@@ -180,7 +181,7 @@ final class ShareVerbs extends Menu {
 
     @Command(
             name = "set",
-            description = "Change a share; what is not named stays as it is.",
+            description = "Change a share. Settings that you do not specify stay the same.",
             footer = {
                 "",
                 "Examples:",
@@ -189,37 +190,37 @@ final class ShareVerbs extends Menu {
                 "  sfo share set g1 docs --everyone"
             })
     static final class SetVerb extends OnShare {
-        @Option(names = "--read-only", description = "Clients may only read.")
+        @Option(names = "--read-only", description = "Make the share read-only.")
         boolean readOnly;
 
-        @Option(names = "--read-write", description = "Clients may write.")
+        @Option(names = "--read-write", description = "Make the share writable.")
         boolean readWrite;
 
-        @Option(names = "--guest", negatable = true, description = "With or without a user name and password.")
+        @Option(names = "--guest", negatable = true, description = "Allow or deny access without a user name and password.")
         @Nullable
         Boolean guest;
 
         @Option(
                 names = "--client",
                 paramLabel = "ADDRESS|NET/PREFIX",
-                description = "Only these may come, from now on.")
+                description = "Replace the list of allowed addresses and networks. PREFIX is a prefix length or a dotted"
+ + " netmask. Can be repeated.")
         @Nullable
         List<String> clients;
 
-        @Option(names = "--everyone", description = "Everyone may come.")
+        @Option(names = "--everyone", description = "Allow access from all clients.")
         boolean everyone;
 
-        @Option(names = "--option", paramLabel = "KEY=VALUE", description = "A further setting of the server.")
+        @Option(names = "--option", paramLabel = "KEY=VALUE", description = "Set an additional option of the SMB or NFS server for this share. Can be repeated.")
         Map<String, String> options = new LinkedHashMap<>();
 
         @Override
         Answer run() {
             if ((readOnly && readWrite) || (everyone && clients != null)) {
-                throw new Session.Usage("expected one of --read-only and --read-write, one of --client and --everyone");
+                throw new Session.Usage("--read-only cannot be combined with --read-write, nor --client with --everyone");
             }
             Optional<Boolean> only = readOnly || readWrite ? Optional.of(readOnly) : Optional.empty();
-            Optional<List<String>> allowed = everyone ? Optional.of(List.of()) : Optional.ofNullable(clients);
-            allowed.ifPresent(list -> list.forEach(Cidr::client));
+            Optional<List<String>> allowed = everyone ? Optional.of(List.of()) : Optional.ofNullable(clients).map(Verb::normalizedClients);
             if (only.isEmpty() && allowed.isEmpty() && guest == null && options.isEmpty()) {
                 throw new Session.Usage("nothing to change: expected --read-only, --read-write, --guest, --no-guest,"
                         + " --client, --everyone or --option");
@@ -236,13 +237,13 @@ final class ShareVerbs extends Menu {
 
     @Command(
             name = "destroy",
-            description = "Take a share away. The folder and what is in it stay.",
+            description = "Remove a share. The directory and its contents are kept.",
             footer = {"", "Example: sfo share destroy g1 docs"})
     static final class Destroy extends OnShare {
         @Override
         Answer run() {
             Share.Protocol protocol = protocol(named(known(group)));
-            if (!session().confirmed("take away " + protocol + " share " + name + " of " + group + "?", yes)) {
+            if (!session().confirmed("Remove " + protocol + " share " + name + " from group " + group + "?", yes)) {
                 return Session.unchanged();
             }
             return session().await(operations().destroyShare(group, protocol, name, operator()));

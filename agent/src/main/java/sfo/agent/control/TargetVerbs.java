@@ -24,7 +24,7 @@ import sfo.protocol.model.Names;
 
 @Command(
         name = "target",
-        description = "iSCSI targets that travel with a group.",
+        description = "Manage a group's iSCSI targets.",
         subcommands = {
             TargetVerbs.Create.class,
             TargetVerbs.ListVerb.class,
@@ -36,7 +36,7 @@ final class TargetVerbs extends Menu {
         @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
         String group = "";
 
-        @Parameters(index = "1", paramLabel = "NAME", description = "The target's name within the group.")
+        @Parameters(index = "1", paramLabel = "NAME", description = "The name of the target, unique within the group.")
         String name = "";
 
         final GroupDefinition definition() {
@@ -47,7 +47,7 @@ final class TargetVerbs extends Menu {
 
         static void who(List<String> initiators, List<String> clients) {
             if (!initiators.isEmpty() && !clients.isEmpty()) {
-                throw new Session.Usage("--initiator and --client: expected one of them");
+                throw new Session.Usage("--initiator and --client cannot be combined");
             }
             initiators.forEach(IscsiTarget::initiator);
             clients.forEach(Cidr::client);
@@ -59,10 +59,10 @@ final class TargetVerbs extends Menu {
                 return Optional.empty();
             }
             if (user == null || secret == null) {
-                throw new Session.Usage("--chap-user and --chap-secret: expected both of them");
+                throw new Session.Usage("--chap-user and --chap-secret must be given together");
             }
             if (!secret.startsWith("/")) {
-                throw new Invalid("--chap-secret", secret, "the whole path of a file, which the agent reads: /…");
+                throw new Invalid("--chap-secret", secret, "the absolute path of a file that contains the secret");
             }
             return Optional.of(new Requests.Chap(IscsiTarget.user(user), secret));
         }
@@ -70,7 +70,7 @@ final class TargetVerbs extends Menu {
         /** @param sizes as given, each of one disk on that volume */
         final List<NewLun> luns(String volume, List<String> sizes) {
             return sizes.stream()
-                    .map(size -> new NewLun(volume, CdpCreate.bytes(size)))
+                    .map(size -> new NewLun(volume, Sizes.lun(size)))
                     .toList();
         }
     }
@@ -78,9 +78,11 @@ final class TargetVerbs extends Menu {
     @Command(
             name = "create",
             description = {
-                "Serve disks by iSCSI; made on the holder, in effect at once.",
-                "Each is a file luns/NAME-NUMBER of the volume with all of its space taken; one that is there already is"
-                        + " served with what is in it. A write is acknowledged when it is on disk, on both sides."
+                "Create an iSCSI target with one or more LUNs.",
+"Run this command on the active appliance. The target is available immediately.",
+                "Each LUN is a fully allocated file, luns/NAME-NUMBER, on the volume. If the file exists, it is"
+ + " served with its current contents. On a synchronous mirror, a write is acknowledged when it is on"
+ + " disk on both replicas."
             },
             footer = {
                 "",
@@ -91,44 +93,48 @@ final class TargetVerbs extends Menu {
                 "  sfo target create g1 esx --volume tank --size 1T --client 10.77.0.0/24 --iqn iqn.2024-07.internal.example:esx"
             })
     static final class Create extends OnTarget {
-        @Option(names = "--volume", paramLabel = "VOLUME", description = "The volume that its disks lie on.")
+        @Option(names = "--volume", paramLabel = "VOLUME", description = "The volume that stores the LUNs. Optional if the group has only one volume.")
         @Nullable
         String volume;
 
         @Option(
                 names = "--size",
                 paramLabel = "SIZE",
-                description = "Of a disk: bytes, or with K, M, G, T (of 1024), at least 16M; once for each disk.")
+                description = "The size of a LUN, at least 16M, such as 500G or 1.5T. Units are powers of 1024. A fractional"
+ + " size is rounded down to a whole MiB, and a number of bytes to a multiple of 512. Give this"
+ + " option once per LUN.")
         List<String> sizes = new ArrayList<>();
 
         @Option(
                 names = "--iqn",
                 paramLabel = "IQN",
-                description = "The name for initiators; by default iqn.2024-07.internal.simple-failover:GROUP:NAME.")
+                description = "The target's IQN. Default: iqn.2024-07.internal.simple-failover:GROUP:NAME.")
         @Nullable
         String iqn;
 
         @Option(
                 names = "--initiator",
                 paramLabel = "IQN",
-                description = "Who may log in; may be repeated; by default every initiator. Not with --client.")
+                description = "Allow only this initiator to log in. Can be repeated, but not combined with --client. Default:"
+ + " all initiators.")
         List<String> initiators = new ArrayList<>();
 
         @Option(
                 names = "--client",
                 paramLabel = "ADDRESS|NET/PREFIX",
-                description = "From where; may be repeated; by default from everywhere.")
+                description = "Allow logins only from this address or network. PREFIX is a prefix length or a dotted netmask."
+ + " Can be repeated. Default: all addresses.")
         List<String> clients = new ArrayList<>();
 
-        @Option(names = "--chap-user", paramLabel = "NAME", description = "As whom initiators have to log in.")
+        @Option(names = "--chap-user", paramLabel = "NAME", description = "Require CHAP authentication with this user name.")
         @Nullable
         String chapUser;
 
         @Option(
                 names = "--chap-secret",
                 paramLabel = "FILE",
-                description = "Its secret: one line of 12 characters or more, in a file of mode 0600. It is kept on the"
-                        + " volume, and nowhere else.")
+                description = "The absolute path of a file with mode 0600 that contains the CHAP secret: one line of at least"
+ + " 12 characters. The secret is stored only on the volume.")
         @Nullable
         String chapSecret;
 
@@ -149,17 +155,17 @@ final class TargetVerbs extends Menu {
                                             chosen,
                                             luns,
                                             List.copyOf(initiators),
-                                            List.copyOf(clients),
+                                            normalizedClients(clients),
                                             chap),
                                     operator()));
         }
 
         private String askedSize() {
             if (!session().console.canAsk()) {
-                throw new Session.Usage("--size is missing, such as --size 100G");
+                throw new Session.Usage("--size is missing: expected a size such as 100G");
             }
-            return session().ask("size of its disk (100G)", "", text -> {
-                CdpCreate.bytes(text);
+            return session().ask("LUN size (such as 100G)", "", text -> {
+                Sizes.lun(text);
                 return text;
             });
         }
@@ -167,10 +173,10 @@ final class TargetVerbs extends Menu {
 
     @Command(
             name = "list",
-            description = "The targets of a group, or of all, with their disks.",
+            description = "List iSCSI targets and their LUNs.",
             footer = {"", "Example: sfo target list g1"})
     static final class ListVerb extends LookVerbs.Look {
-        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Only this group.")
+        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Show only this group.")
         @Nullable
         String group;
 
@@ -185,7 +191,7 @@ final class TargetVerbs extends Menu {
 
         @Override
         String render(Object body) {
-            Table table = new Table("").row("GROUP", "TARGET", "LUN", "SIZE", "FILE", "SERIAL", "IQN, FOR WHOM");
+            Table table = new Table("").row("GROUP", "TARGET", "LUN", "SIZE", "FILE", "SERIAL", "IQN, ACCESS");
             ((Map<?, ?>) body)
                     .forEach((name, list) ->
                             ((List<?>) list).forEach(t -> rows(table, String.valueOf(name), (IscsiTarget) t)));
@@ -212,8 +218,8 @@ final class TargetVerbs extends Menu {
     @Command(
             name = "set",
             description = {
-                "Change a target; what is not named stays as it is.",
-                "When it changes who may come, all of its initiators have to log in again, which they do by themselves."
+                "Change an iSCSI target. Settings that you do not specify stay the same.",
+                "Changing the access rules disconnects all initiators of the target. They log in again automatically."
             },
             footer = {
                 "",
@@ -226,64 +232,66 @@ final class TargetVerbs extends Menu {
                 "  sfo target set g1 vm --remove 2"
             })
     static final class SetVerb extends OnTarget {
-        @Option(names = "--initiator", paramLabel = "IQN", description = "Only these may log in, from now on.")
+        @Option(names = "--initiator", paramLabel = "IQN", description = "Replace the list of allowed initiators. Can be repeated.")
         @Nullable
         List<String> initiators;
 
-        @Option(names = "--every-initiator", description = "Every initiator may log in.")
+        @Option(names = "--every-initiator", description = "Allow all initiators to log in.")
         boolean everyInitiator;
 
-        @Option(names = "--client", paramLabel = "ADDRESS|NET/PREFIX", description = "Only from these, from now on.")
+        @Option(names = "--client", paramLabel = "ADDRESS|NET/PREFIX", description = "Replace the list of allowed addresses and networks. PREFIX is a prefix length or a dotted"
+ + " netmask. Can be repeated.")
         @Nullable
         List<String> clients;
 
-        @Option(names = "--everyone", description = "From everywhere.")
+        @Option(names = "--everyone", description = "Allow logins from all addresses.")
         boolean everyone;
 
-        @Option(names = "--add", paramLabel = "SIZE", description = "One more disk; may be repeated.")
+        @Option(names = "--add", paramLabel = "SIZE", description = "Add a LUN of this size, such as 500G or 1.5T. Can be repeated.")
         List<String> added = new ArrayList<>();
 
-        @Option(names = "--volume", paramLabel = "VOLUME", description = "The volume that more disks lie on.")
+        @Option(names = "--volume", paramLabel = "VOLUME", description = "The volume that stores the added LUNs.")
         @Nullable
         String volume;
 
         @Option(
                 names = "--remove",
                 paramLabel = "LUN",
-                description = "A disk that is served no longer, by its number; its file stays. May be repeated.")
+                description = "Remove the LUN with this number. Initiators lose access to it, but its file is kept. Can be repeated.")
         List<Integer> removed = new ArrayList<>();
 
         @Option(
                 names = "--chap-user",
                 paramLabel = "NAME",
-                description = "As whom initiators have to log in, from now on; another name for another secret.")
+                description = "Require CHAP authentication with this user name. To change the secret, use a new user name.")
         @Nullable
         String chapUser;
 
         @Option(
                 names = "--chap-secret",
                 paramLabel = "FILE",
-                description = "Its secret: one line of 12 characters or more, in a file of mode 0600.")
+                description = "The absolute path of a file with mode 0600 that contains the CHAP secret: one line of at least"
+ + " 12 characters.")
         @Nullable
         String chapSecret;
 
-        @Option(names = "--no-chap", description = "Initiators need no secret.")
+        @Option(names = "--no-chap", description = "Disable CHAP authentication.")
         boolean noChap;
 
         @Override
         Answer run() {
             Optional<Requests.Chap> given = chap(chapUser, chapSecret);
             if (noChap && given.isPresent()) {
-                throw new Session.Usage("--no-chap and --chap-user: expected one of them");
+                throw new Session.Usage("--no-chap and --chap-user cannot be combined");
             }
             Optional<Optional<Requests.Chap>> chap =
                     noChap || given.isPresent() ? Optional.of(given) : Optional.empty();
             if ((everyInitiator && initiators != null) || (everyone && clients != null)) {
                 throw new Session.Usage(
-                        "expected one of --initiator and --every-initiator, one of --client and --everyone");
+                        "--initiator cannot be combined with --every-initiator, nor --client with --everyone");
             }
             Optional<List<String>> who = everyInitiator ? Optional.of(List.of()) : Optional.ofNullable(initiators);
-            Optional<List<String>> from = everyone ? Optional.of(List.of()) : Optional.ofNullable(clients);
+            Optional<List<String>> from = everyone ? Optional.of(List.of()) : Optional.ofNullable(clients).map(Verb::normalizedClients);
             who(who.orElse(List.of()), from.orElse(List.of()));
             if (who.isEmpty() && from.isEmpty() && added.isEmpty() && removed.isEmpty() && chap.isEmpty()) {
                 throw new Session.Usage("nothing to change: expected --initiator, --every-initiator, --client,"
@@ -293,7 +301,7 @@ final class TargetVerbs extends Menu {
             TargetRules.need(definition, name);
             List<NewLun> more = added.isEmpty() ? List.of() : luns(volume(volume, definition), added);
             String numbers = removed.stream().map(String::valueOf).collect(Collectors.joining(", "));
-            String question = "take LUN " + numbers + " of target " + name + " away from its initiators?";
+            String question = "Remove LUN " + numbers + " from target " + name + "? Initiators will lose access to it.";
             if (!removed.isEmpty() && !session().confirmed(question, yes)) {
                 return Session.unchanged();
             }
@@ -307,13 +315,13 @@ final class TargetVerbs extends Menu {
 
     @Command(
             name = "destroy",
-            description = "Take a target away from its initiators. The files of its disks stay.",
+            description = "Remove an iSCSI target. Initiators lose access, but the LUN files are kept.",
             footer = {"", "Example: sfo target destroy g1 vm"})
     static final class Destroy extends OnTarget {
         @Override
         Answer run() {
             TargetRules.need(definition(), name);
-            if (!session().confirmed("take away target " + name + " of " + group + "?", yes)) {
+            if (!session().confirmed("Remove target " + name + " from group " + group + "?", yes)) {
                 return Session.unchanged();
             }
             return session().await(operations().destroyTarget(group, name, operator()));

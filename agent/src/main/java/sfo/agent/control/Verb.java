@@ -9,32 +9,33 @@ import picocli.CommandLine.Option;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
+import sfo.protocol.model.Cidr;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Volume;
 
-/** What all verbs share: their options, and how an answer is shown. A verb lives for one request. */
+/** Base class of subcommands: common options and output of the result. An instance handles one request. */
 abstract class Verb implements Callable<Integer> {
     @Option(
             names = {"-h", "--help"},
             usageHelp = true,
-            description = "Show this page.")
+            description = "Show this help and exit.")
     boolean help;
 
-    @Option(names = "--json", description = "The result as JSON, on one line; errors too.")
+    @Option(names = "--json", description = "Print the result or error as one line of JSON.")
     boolean json;
 
     @Option(
             names = {"-y", "--yes"},
-            description = "Answer yes to every question.")
+            description = "Answer yes to all confirmation prompts.")
     boolean yes;
 
     @Option(
             names = {"-v", "--verbose"},
-            description = "Say more.")
+            description = "Show more detail.")
     boolean verbose;
 
-    @Option(names = "--reason", paramLabel = "TEXT", description = "Why; kept in the history.")
+    @Option(names = "--reason", paramLabel = "TEXT", description = "Record a reason for this action in the history.")
     String reason = "";
 
     @Nullable
@@ -79,7 +80,7 @@ abstract class Verb implements Callable<Integer> {
 
     final Session session() {
         if (session == null) {
-            throw new IllegalStateException("a verb without a session");
+            throw new IllegalStateException("the command has no session");
         }
         return session;
     }
@@ -110,14 +111,14 @@ abstract class Verb implements Callable<Integer> {
                     operation) {
         session()
                 .console
-                .onDetach("sfo: detached; the " + what + " goes on in the agent. See: sfo status " + group
+                .onDetach("sfo: detached; the " + what + " continues in the agent. See: sfo status " + group
                         + "   sfo history " + group);
         long begun = System.nanoTime();
         Answer answer = session().follow(operation, steps());
         String took = Render.millis((System.nanoTime() - begun) / 1_000_000);
         return json || answer.text().isEmpty()
                 ? answer
-                : new Answer(answer.exit(), answer.text() + " (" + took + " in all)", answer.reasons(), answer.body());
+                : new Answer(answer.exit(), answer.text() + " (" + took + " in total)", answer.reasons(), answer.body());
     }
 
     final List<Views.GroupView> groups() {
@@ -179,12 +180,21 @@ abstract class Verb implements Callable<Integer> {
         return name;
     }
 
+    /** Validates {@code --client} values and converts dotted netmasks to prefix lengths. */
+    static List<String> normalizedClients(List<String> clients) {
+        return clients.stream()
+                .map(client -> client.contains("/")
+                        ? client.substring(0, client.indexOf('/') + 1) + Cidr.parse(client).prefix()
+                        : Cidr.client(client))
+                .toList();
+    }
+
     static String oneOf(List<String> names) {
         return "one of " + String.join(", ", names);
     }
 
     /** @param maker the command that makes the first one */
     static String oneOf(List<String> names, String maker) {
-        return names.isEmpty() ? "one that exists; there is none yet: " + maker : oneOf(names);
+        return names.isEmpty() ? "an existing name, but none exists yet; run: " + maker : oneOf(names);
     }
 }

@@ -22,45 +22,46 @@ import sfo.protocol.control.ExitCode;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Invalid;
 
-/** The words of {@code sfo}: parses them, does what they say, shows how it ended. */
+/** Entry point of the {@code sfo} command line: parses the arguments, runs the subcommand and reports errors. */
 public final class Words {
     private static final Logger LOG = LoggerFactory.getLogger(Words.class);
 
     private static final Map<String, String> EXIT_CODES = new LinkedHashMap<>();
 
     static {
-        EXIT_CODES.put("0", "done");
-        EXIT_CODES.put("2", "the words make no request: an unknown verb or option, a bad or missing value");
-        EXIT_CODES.put("3", "refused, nothing touched");
-        EXIT_CODES.put("4", "failed, and fully rolled back");
-        EXIT_CODES.put("5", "needs attention: what is open is listed, each with the command that mends it");
-        EXIT_CODES.put("6", "no agent answers");
+        EXIT_CODES.put("0", "Success");
+        EXIT_CODES.put("2", "Invalid arguments: unknown command or option, bad or missing value");
+        EXIT_CODES.put("3", "Refused; no changes were made");
+        EXIT_CODES.put("4", "Failed; all changes were rolled back");
+        EXIT_CODES.put("5", "Needs attention; the output lists each problem and how to repair it");
+        EXIT_CODES.put("6", "The agent is not running or not responding");
         EXIT_CODES.put(
-                "7", "another operation is under way, another claim came first, or the agent is starting or too busy");
-        EXIT_CODES.put("130", "Ctrl-C: detached only; what is under way goes on in the agent");
+                "7", "Busy: another operation is running, another appliance claimed the group first, or the agent is"
+ + " starting or overloaded");
+        EXIT_CODES.put("130", "Detached with Ctrl-C; the operation continues in the agent");
     }
 
     @Command(
             name = "sfo",
-            synopsisSubcommandLabel = "VERB",
+            synopsisSubcommandLabel = "COMMAND",
             description = {
-                "Failover for storage appliances: when one fails, a survivor takes over its volumes, shares, address and"
-                        + " MAC, as one transaction that is done or undone.",
-                "sfo is a plain client of the agent on this appliance; the agent does the work."
+                "Failover for storage appliances. When an appliance fails, a standby takes over its volumes,"
+ + " shares, IP addresses and MAC address in one transaction that either completes or is rolled back.",
+                "The sfo command sends each request to the agent on this appliance."
             },
             footer = {
                 "",
-                "Begin:",
-                "  sfo demo                      see it work on this machine, without root",
-                "  sfo group create              asks for what it needs",
-                "  sfo status                    how things are",
-                "  sfo check GROUP               what a failover would meet now",
-                "  sfo failover GROUP            on a survivor, when another appliance has failed",
-                "  sfo undo GROUP                on the same survivor, when that one is back",
+                "Getting started:",
+                "  sfo demo             Try a failover on this machine, without root",
+                "  sfo group create     Create a group interactively",
+                "  sfo status           Show the state of all groups",
+                "  sfo check GROUP      Check whether a failover would succeed now",
+                "  sfo failover GROUP   Take over from a failed appliance (run on the standby)",
+                "  sfo undo GROUP       Fail back after the failed appliance has returned",
                 "",
-                "Every verb takes -h. --socket PATH, or SFO_SOCKET, names another agent's socket than"
-                        + " /run/sfo/control.sock. The forms of NMC work too, such as: setup group simple-failover NAME"
-                        + " failover"
+                "Every command accepts -h. To use a control socket other than /run/sfo/control.sock, pass"
+ + " --socket PATH or set SFO_SOCKET. NMC syntax also works, for example: setup group simple-failover"
+ + " NAME failover"
             },
             subcommands = {
                 LookVerbs.Status.class,
@@ -83,9 +84,15 @@ public final class Words {
                 LookVerbs.Checkpoint.class,
                 LookVerbs.Plugin.class,
                 LauncherVerbs.Agent.class,
-                LauncherVerbs.Demo.class
+                LauncherVerbs.Demo.class,
+                VersionCommand.class,
+                HelpCommand.class
             })
-    static final class Root extends Menu {}
+    static final class Root extends Menu {
+        /** Declared for the help page: {@link Aliases} rewrites it to the {@code version} command. */
+        @CommandLine.Option(names = {"-V", "--version"}, description = "Print the version and exit.")
+        boolean version;
+    }
 
     private Words() {}
 
@@ -135,8 +142,7 @@ public final class Words {
     private static int usage(CommandLine.ParameterException e, StringWriter err) {
         PrintWriter text = new PrintWriter(err);
         String name = e.getCommandLine().getCommandSpec().qualifiedName();
-        text.println(name + ": " + e.getMessage());
-        CommandLine.UnmatchedArgumentException.printSuggestions(e, text);
+        text.println(name + ": " + Suggestions.explain(e));
         text.println("See: " + name + " -h");
         text.flush();
         return ExitCode.USAGE.code();
@@ -155,17 +161,16 @@ public final class Words {
         Throwable cause = e instanceof CompletionException && e.getCause() != null ? e.getCause() : e;
         if (Stream.iterate(cause, Objects::nonNull, Throwable::getCause).anyMatch(TimeoutException.class::isInstance)) {
             LOG.warn(
-                    "{} of uid {} was not answered in time: {}",
+                    "{} (uid {}) timed out: {}",
                     name,
                     session.operator("").uid(),
                     cause.getMessage());
-            err.write(name + ": the agent did not answer in time: its host is very busy, or a disk or a command hangs."
-                    + " What is under way goes on; try again: sfo status\n");
+            err.write(name + ": timed out waiting for the agent. The host is overloaded, or a disk or an external command is"
+ + " hanging. Running operations continue.\nTo check their state, run: sfo status\n");
             return ExitCode.BUSY.code();
         }
-        LOG.error("{} of uid {} failed", name, session.operator("").uid(), cause);
-        err.write(name + ": a defect of the agent: " + cause + ". What is true now: sfo status; the rest is in the"
-                + " agent's log\n");
+        LOG.error("{} (uid {}) failed", name, session.operator("").uid(), cause);
+        err.write(name + ": internal error in the agent: " + cause + "\nThe agent's log has the details. To check the current state, run: sfo status\n");
         return ExitCode.NEEDS_ATTENTION.code();
     }
 
@@ -196,7 +201,7 @@ public final class Words {
         };
         CommandLine root = Stream.of(Root.class.getAnnotation(Command.class).subcommands())
                 .filter(verb -> !argv.isEmpty()
-                        && verb.getAnnotation(Command.class).name().equals(argv.get(0)))
+                        && isNamed(verb.getAnnotation(Command.class), argv.get(0)))
                 .findFirst()
                 .map(verb -> new CommandLine(
                                 CommandLine.Model.CommandSpec.create().name("sfo"), factory)
@@ -206,6 +211,10 @@ public final class Words {
         root.setExpandAtFiles(false);
         adorn(root, width);
         return root;
+    }
+
+    private static boolean isNamed(Command command, String name) {
+        return command.name().equals(name) || List.of(command.aliases()).contains(name);
     }
 
     private static void adorn(CommandLine line, int width) {
@@ -230,7 +239,7 @@ public final class Words {
         Json.text(Answer.done(words.getUsageMessage()));
     }
 
-    /** The words that need no agent, from the launcher: {@code -h} of every verb, and the version. */
+    /** Runs the commands that need no agent: {@code -h}, {@code help} and {@code version}. */
     public static void main(String[] args) {
         CommandLine words = tree(Integer.getInteger("sfo.width", 80), verb -> {});
         StringWriter err = new StringWriter();

@@ -1,4 +1,4 @@
-/** The control socket, the words of sfo, and how answers are rendered. */
+/** The control socket, the {@code sfo} subcommands and the rendering of their results. */
 @NullMarked
 package sfo.agent.control;
 
