@@ -294,15 +294,10 @@ final class GroupVerbs extends Menu {
         @Override
         Answer run() {
             GroupDefinition group = known(group(name));
-            String question = "Destroy group " + group.name() + " with "
-                    + group.volumes().size() + " volumes and " + group.shares().size() + " shares"
-                    + (group.targets().isEmpty()
-                            ? ""
-                            : " and " + group.targets().size() + " iSCSI targets")
-                    + (group.services().isEmpty()
-                            ? ""
-                            : " and " + group.services().size() + " auto-services")
- + "? Backing files created by the agent will be deleted with all their data.";
+            String question = "Destroy group " + group.name() + " (volumes: " + group.volumes().size()
+                    + ", shares: " + group.shares().size() + ", iSCSI targets: " + group.targets().size()
+                    + ", auto-services: " + group.services().size()
+                    + ")? Backing files created by the agent will be deleted with all their data.";
             if (!session().confirmed(question, yes)) {
                 return Session.unchanged();
             }

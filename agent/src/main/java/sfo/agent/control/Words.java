@@ -47,7 +47,7 @@ public final class Words {
             description = {
                 "Failover for storage appliances. When an appliance fails, a standby takes over its volumes,"
  + " shares, IP addresses and MAC address in one transaction that either completes or is rolled back.",
-                "The sfo command sends each request to the agent on this appliance."
+                "Commands are sent to the agent on this appliance, which runs them."
             },
             footer = {
                 "",
@@ -59,9 +59,10 @@ public final class Words {
                 "  sfo failover GROUP   Take over from a failed appliance (run on the standby)",
                 "  sfo undo GROUP       Fail back after the failed appliance has returned",
                 "",
-                "Every command accepts -h. To use a control socket other than /run/sfo/control.sock, pass"
- + " --socket PATH or set SFO_SOCKET. NMC syntax also works, for example: setup group simple-failover"
- + " NAME failover"
+                "Every command accepts -h.",
+                "The default control socket is /run/sfo/control.sock. To use another, pass --socket PATH or set"
+                        + " SFO_SOCKET.",
+                "NMC syntax also works, such as: setup group simple-failover NAME failover"
             },
             subcommands = {
                 LookVerbs.Status.class,

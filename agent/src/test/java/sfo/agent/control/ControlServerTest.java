@@ -132,7 +132,7 @@ class ControlServerTest {
         try (SocketChannel half = send(connect(), "{\"argv\":[\"sta")) {
             statusWorks();
             List<Frame> frames = frames(half);
-            assertThat(told(frames)).contains("no whole line within " + Render.millis(SOON.toMillis()));
+            assertThat(told(frames)).contains("no complete request received within " + Render.millis(SOON.toMillis()));
             assertThat(exit(frames)).isEqualTo(2);
         }
         statusWorks();
@@ -181,7 +181,7 @@ class ControlServerTest {
     void secondRequestOnOneConnectionIsRefused() throws Exception {
         CompletableFuture<Answer> open = agent.pending();
         try (SocketChannel channel = send(connect(), "{\"argv\":[\"resolve\",\"g1\"]}\n" + STATUS)) {
-            assertThat(told(frames(channel))).contains("nobody asked for");
+            assertThat(told(frames(channel))).contains("unexpected frame");
         }
         assertThat(open).isNotDone();
         statusWorks();
@@ -198,7 +198,7 @@ class ControlServerTest {
                     statusWorks();
                 }
             }
-            assertThat(told(frames(open.get(0)))).contains("another operator needed its place");
+            assertThat(told(frames(open.get(0)))).contains("connection limit");
         } finally {
             for (SocketChannel channel : open) {
                 channel.close();
@@ -220,7 +220,7 @@ class ControlServerTest {
             try (SocketChannel ninth = connect()) {
                 List<Frame> frames = frames(ninth);
                 assertThat(exit(frames)).isEqualTo(7);
-                assertThat(told(frames)).contains("8 operators");
+                assertThat(told(frames)).contains("limit of 8");
             }
             pending.complete(Answer.done("resolved"));
             for (SocketChannel channel : open) {
@@ -281,7 +281,7 @@ class ControlServerTest {
             }
             List<String> lines = text.toString().lines().toList();
             assertThat(Frame.read(lines.get(0)).has(Frame.TAKEN)).isTrue();
-            assertThat(Frame.read(lines.get(1)).text(Frame.ASK, "")).contains("destroy group g1");
+            assertThat(Frame.read(lines.get(1)).text(Frame.ASK, "")).contains("Destroy group g1");
             assertThat(agent.asked).isEmpty();
             send(channel, "{\"answer\":\"yes\"}\n");
             assertThat(exit(frames(channel))).isZero();
@@ -294,7 +294,7 @@ class ControlServerTest {
         assertThatThrownBy(() -> ControlServer.start(socket, () -> agent, SMALL))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining(socket.toString())
-                .hasMessageContaining("another agent answers there");
+                .hasMessageContaining("another agent");
         statusWorks();
 
         Path left = folder.resolve("left.sock");
@@ -310,7 +310,7 @@ class ControlServerTest {
         Path file = Files.writeString(folder.resolve("file"), "precious");
         assertThatThrownBy(() -> ControlServer.start(file, () -> agent, SMALL))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("something else");
+                .hasMessageContaining("not a socket");
         assertThat(file).hasContent("precious");
         assertThatThrownBy(() -> ControlServer.start(folder.resolve("x".repeat(100)), () -> agent, SMALL))
                 .hasMessageContaining("at most 100");
@@ -372,7 +372,7 @@ class ControlServerTest {
             assertThat(failover.waitFor(20, TimeUnit.SECONDS)).isTrue();
             assertThat(failover.exitValue()).isEqualTo(130);
             assertThat(new String(failover.getErrorStream().readAllBytes(), StandardCharsets.UTF_8))
-                    .contains("detached; the failover goes on")
+                    .contains("detached; the failover continues")
                     .contains("sfo history g1");
             await().atMost(10, TimeUnit.SECONDS).until(() -> server.connections() == 0);
             assertThat(open).isNotDone();

@@ -75,11 +75,11 @@ class GroupWizardTest {
                 .isZero();
         assertThat(person.questions)
                 .containsExactly(
-                        "name of the group: ",
-                        "name of the group: ",
+                        "group name: ",
+                        "group name: ",
                         "members [b a]: ",
                         "members [b a]: ",
-                        "home, the member that it belongs to when all is well [a]: ",
+                        "home appliance (normally serves the group) [a]: ",
                         "isolation lease, in seconds, or none [none]: ",
                         "NIC of a for fo0 (DEVICE, or DEVICE,spare) [eth1,spare]: ",
                         "NIC of b for fo0 (DEVICE, or DEVICE,spare) [eth0]: ",
@@ -88,8 +88,8 @@ class GroupWizardTest {
                         "mask of 10.77.0.101 [255.255.255.0]: ",
                         "gateway of fo0 (none, or its address) [none]: ",
                         "failover MAC of fo0 (auto, none, or six octets) [auto]: ",
-                        "a second failover interface? yes or no [no]: ",
-                        "create group g2? [no]: ");
+                        "add a second failover interface? (yes or no) [no]: ",
+                        "Create group g2? [no]: ");
         assertThat(person.err.toString())
                 .contains("\"Bad Name\"")
                 .contains("\"z\": expected one of b, a")
@@ -130,7 +130,7 @@ class GroupWizardTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            --address 10.77.0.101/24 | --address 10.77.0.0/24     | network's own
+            --address 10.77.0.101/24 | --address 10.77.0.0/24     | network or broadcast
             --address 10.77.0.101/24 | --address 10.77.0.255/24   | broadcast
             --address 10.77.0.101/24 | --address 10.77.0.101/33   | prefix from 1 to 32
             --address 10.77.0.101/24 | --address 10.77.0.101      | --mask
@@ -140,9 +140,9 @@ class GroupWizardTest {
             --address 10.77.0.101/24 | --address 224.0.0.5/24     | other hosts can reach
             --address 10.77.0.101/24 | --address fe80::1/64       | other hosts can reach
             --address 10.77.0.101/24 | --address 10.77.0.101/24 --address 10.77.0.101/24 | once
-            --address 10.77.0.101/24 | --address 10.77.0.100/24   | it is group g1's
-            --address 10.77.0.101/24 | --address 10.77.0.11/24    | itself, on eth0
-            -y                       | -y --gateway 10.77.0.1 --gateway 10.77.0.2 | one of each family
+            --address 10.77.0.101/24 | --address 10.77.0.100/24   | used by group g1
+            --address 10.77.0.101/24 | --address 10.77.0.11/24    | appliance a on eth0
+            -y                       | -y --gateway 10.77.0.1 --gateway 10.77.0.2 | 10.77.0.1 10.77.0.2
             --nic a=eth0             | --nic a=eth9               | one of eth0, eth1
             --nic a=eth0             | --nic a=eth0,spare         | has addresses
             --nic a=eth0             | --nic a=eth0,bare          | DEVICE,spare
@@ -154,7 +154,7 @@ class GroupWizardTest {
             --member a --member b    | --member a                 | two or more different
             -y                       | -y --home z                | one of the members
             -y                       | -y --gateway 10.78.0.1     | in the network of
-            -y                       | -y --gateway 10.77.0.101   | another host
+            -y                       | -y --gateway 10.77.0.101   | other than the failover address
             -y                       | -y --route 0.0.0.0/0=10.77.0.1 | --gateway
             -y                       | -y --route 10.9.0.0/16=10.78.0.1 | next hop
             -y                       | -y -m 01:00:5e:00:00:01    | multicast
@@ -173,7 +173,7 @@ class GroupWizardTest {
         agent.onlyVote = List.of("w");
         assertThat(script.types(agent, COMPLETE.replace("-y", "--lease 5 --witness w --witness a -y")))
                 .isEqualTo(2);
-        assertThat(script.err.toString()).contains("witness \"a\"", "another appliance than the members");
+        assertThat(script.err.toString()).contains("witness \"a\"", "not a member");
         assertThat(FakeConsole.script().types(agent, COMPLETE.replace("-y", "--witness z -y")))
                 .isEqualTo(2);
         assertThat(agent.asked).isEmpty();

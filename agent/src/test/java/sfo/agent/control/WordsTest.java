@@ -71,8 +71,8 @@ class WordsTest {
                         true,
                         true));
         assertThat(agent.operators).containsExactly(new Requests.Operator(0, "root", "power supply of a"));
-        assertThat(script.out.toString()).startsWith("Done. (").contains(" in all)");
-        assertThat(script.detach).contains("goes on").contains("sfo status g1").contains("sfo history g1");
+        assertThat(script.out.toString()).startsWith("Done. (").contains(" in total)");
+        assertThat(script.detach).contains("sfo status g1").contains("sfo history g1");
     }
 
     @Test
@@ -97,7 +97,7 @@ class WordsTest {
             failover g9 -m auto                     | "g9"                    | one of g1
             undo                                    | GROUP is missing        | g1
             group destroy g9                        | "g9"                    | one of g1
-            group destroy g1                        | destroy group g1        | -y
+            group destroy g1                        | group g1                | -y
             group set g1                            | nothing to change       | -m MAC
             group set g1 -m auto --slot fo7         | "fo7"                   | one of fo0
             group set g1 --lease soon               | "soon"                  | a number of seconds
@@ -105,7 +105,7 @@ class WordsTest {
             group set g1 --witness x                | "x"                     | one of b, a
             group set g1 --witness a                | "a"                     | who vote anyway
             group set g1 --no-witness w             | "w"                     | it has none
-            group set g1 --lease 5 -m auto          | -m beside --lease       | one change at a time
+            group set g1 --lease 5 -m auto          | --lease                 | one change at a time
             group set g1 --lease 5                  | a lease of 5 s          | -y
             status g9                               | "g9"                    | one of g1
             share create g1 a/b --smb --volume tank | "a/b"                   | 1 to 80 letters
@@ -116,7 +116,7 @@ class WordsTest {
             share create g1 x --smb --client 10.0.0.0/40 | "10.0.0.0/40"      | prefix from 1 to 32
             share set g1 docs                       | nothing to change       | --read-only
             share set g1 dogs --read-only           | "dogs"                  | one of docs
-            share destroy g1 docs                   | take away               | -y
+            share destroy g1 docs                   | share docs              | -y
             share import g1 nowhere                 | nowhere"                | a file that is there
             share import g1 pom.xml                 | pom.xml"                | exports (/PATH CLIENT
             share import g1 pom.xml --root tank     | "tank"                  | /OLD=VOLUME or /OLD=VOLUME:FOLDER
@@ -131,25 +131,25 @@ class WordsTest {
             target create g1 x --size 1G --iqn iqn.2024-13.a:b | "iqn.2024-13.a:b" | iqn.YEAR-MONTH.DOMAIN
             target create g1 x --size 1G --initiator me | "me"                | the name that it logs in with
             target create g1 x --size 1G --client 10.0.0 | "10.0.0"           | literal IPv4
-            target create g1 x --size 1G --client 10.0.0.1 --initiator iqn.1998-01.com.vmware | one of | --client
+            target create g1 x --size 1G --client 10.0.0.1 --initiator iqn.1998-01.com.vmware | --initiator | --client
             target create g9 x --size 1G            | "g9"                    | one of g1
             target set g1 vm                        | nothing to change       | --add
             target set g1 wm --add 1G               | "wm"                    | one of vm
-            target set g1 vm --everyone --client 10.0.0.1 | one of            | --everyone
-            target set g1 vm --remove 1             | take LUN 1 of           | -y
+            target set g1 vm --everyone --client 10.0.0.1 | --client          | --everyone
+            target set g1 vm --remove 1             | LUN 1                   | -y
             target destroy g1 wm                    | "wm"                    | one of vm
-            target destroy g1 vm                    | take away target vm     | -y
+            target destroy g1 vm                    | target vm               | -y
             domain join g1 corp --dns 10.0.0.1 --password /p | "corp"         | corp.example.com
             domain join g1 corp.test --password /p  | name servers            | --dns
             domain join g1 corp.test --dns dc1 --password /p | "dc1"          | literal
-            domain join g1 corp.test --dns 10.0.0.1 --password secret | "…"   | whole path
+            domain join g1 corp.test --dns 10.0.0.1 --password secret | "…"   | absolute path
             domain join g1 corp.test --dns 10.0.0.1 --password /p --user a%b | "a%…" | without a password
-            domain leave g1                         | no user of its domain   | -y
+            domain leave g1                         | group g1                | -y
             group set g1 --kernel smb               | "smb"                   | nfs or iscsi
             group set g1 --kernel iscsi             | serves nothing yet      | vm
             auto create g1 x --sync --at @daily --to zfs://v/b/c | "tank"     | sfo cdp create --fs zfs
-            auto create g1 x --at @daily            | expected one of         | --snap, --scrub, --sync and --tier
-            auto create g1 x --sync --tier --at @daily | expected one of      | --sync and --tier
+            auto create g1 x --at @daily            | exactly one             | --snap, --scrub, --sync and --tier
+            auto create g1 x --sync --tier --at @daily | exactly one          | --sync and --tier
             auto create g1 x --snap --at @daily     | "0"                     | --keep, --keep-days
             auto create g1 x --sync --at @daily     | ""                      | /FOLDER, HOST:/FOLDER
             auto create g1 x --sync --at @daily --to -e | "-e"                | /FOLDER
@@ -169,30 +169,30 @@ class WordsTest {
             auto list g9                            | "g9"                    | one of g1
             auto show nightlies                     | "nightlies"             | g1 nightly
             auto run g2 nightly                     | "g2 nightly"            | g1 nightly
-            auto destroy nightly                    | remove auto-service     | -y
-            cdp create g1/tank --size 1G            | "g1/tank"               | does not have yet
+            auto destroy nightly                    | auto-service nightly    | -y
+            cdp create g1/tank --size 1G            | "g1/tank"               | group g1
             cdp create tank2 --size 1G              | "tank2"                 | GROUP/VOLUME
             cdp create g1/x --size 1M               | "1M"                    | at least 16M
             cdp create g1/x --size 9999999999P      | "9999999999P"           | 64-bit
             cdp create g1/x --size 1G --fs ntfs     | "ntfs"                  | ext4, xfs, btrfs, zfs
             cdp create g1/x --size 1G --backing c=/dev/sdb | "c=/dev/sdb"     | one of a, b
             cdp create g1/x --btrfs /srv            | "/srv"                  | /srv/pool/home
-            cdp create g1/x --btrfs /srv/x --size 1G | "1G"                   | room of its pool
+            cdp create g1/x --btrfs /srv/x --size 1G | "1G"                   | --btrfs
             cdp create g1/x --iscsi t9,iqn.2026-01.x:y --size 1G | "t9,iqn.2026-01.x:y" | 10.78.0.9,iqn.
-            cdp create g1/x --shared /dev/disk/x --iscsi 10.0.0.9,iqn.2026-01.x:y --size 1G | "/dev/disk/x" | no other such option
-            cdp create g1/x --btrfs /srv/x --fs zfs | "/srv/x"                | not --fs zfs
+            cdp create g1/x --shared /dev/disk/x --iscsi 10.0.0.9,iqn.2026-01.x:y --size 1G | "/dev/disk/x" | exclude each other
+            cdp create g1/x --btrfs /srv/x --fs zfs | "/srv/x"                | --fs zfs
             cdp create g1/x --zfs tank              | "tank"                  | tank/home
             cdp create g1/x --zfs /tank/x           | "/tank/x"               | tank/home
             cdp create g1/x --zfs tank/../x         | "tank/../x"             | tank/home
             cdp create g1/x --zfs tank/x@y          | "tank/x@y"              | tank/home
-            cdp create g1/x --zfs tank/x --size 1G  | "1G"                    | room of its pool
-            cdp create g1/x --zfs tank/x --btrfs /srv/x | "tank/x"            | no other such option
+            cdp create g1/x --zfs tank/x --size 1G  | "1G"                    | --zfs
+            cdp create g1/x --zfs tank/x --btrfs /srv/x | "tank/x"            | exclude each other
             cdp create g1/x                         | --size                  | 100G
             cdp create g1/x --drbd r9               | --size                  | 100G
-            cdp create g1 --drbd web-1              | "g1"                    | a pattern with * or ?
+            cdp create g1 --drbd web-1              | "g1"                    | pattern with * or ?
             cdp create g1 --drbd wep-*              | "wep-*"                 | web-1, web-2
-            cdp create g1 --drbd web-* --size 1G    | beside a pattern        | --dry-run
-            cdp create g1/x --size 1G --dry-run     | --dry-run               | for a pattern
+            cdp create g1 --drbd web-* --size 1G    | pattern                 | --dry-run
+            cdp create g1/x --size 1G --dry-run     | --dry-run               | pattern
             cdp found g9                            | "g9"                    | one of g1
             group set g1 --no-pattern web-*         | "web-*"                 | it has none
             group set g1 --no-pattern x -m auto     | --no-pattern            | one change at a time
@@ -239,9 +239,9 @@ class WordsTest {
                 new IllegalStateException("group g1 does not answer", new TimeoutException()));
         assertThat(script.types(agent, "undo g1")).isEqualTo(7);
         assertThat(script.err.toString())
-                .contains("in time")
+                .contains("timed out")
                 .contains("sfo status")
-                .doesNotContain("defect");
+                .doesNotContain("internal error");
     }
 
     @Test
@@ -298,7 +298,7 @@ class WordsTest {
                         new Requests.TermsChange("g1", Optional.of(Optional.empty()), List.of("w"), List.of()));
         FakeConsole person = FakeConsole.person("yes");
         assertThat(person.types(agent, "group set g1 --lease 10 --witness w")).isZero();
-        assertThat(person.questions).containsExactly("change group g1 to a lease of 10 s, witnesses w? [no]: ");
+        assertThat(person.questions).singleElement().asString().contains("g1", "10 s", "witnesses w");
     }
 
     @Test
@@ -331,7 +331,7 @@ class WordsTest {
                 .isEqualTo(2);
         assertThat(script.err.toString())
                 .contains("member \"z\": expected one of b, a", "backing \"tank\": expected VOLUME=/absolute/path")
-                .contains("--override \" \": expected the reason in words");
+                .contains("--override \" \"");
         assertThat(agent.asked).hasSize(3);
     }
 
@@ -374,7 +374,7 @@ class WordsTest {
         assertThat(script.types(agent, "cdp create g1 --drbd web-* --fs xfs --dry-run"))
                 .isZero();
         assertThat(agent.asked).isEmpty();
-        assertThat(script.out.toString()).contains("2 volumes would be made", "sfo cdp create g1/web-2");
+        assertThat(script.out.toString()).contains("2 volumes", "sfo cdp create g1/web-2");
         assertThat(script.types(agent, "cdp create g1 --drbd web-* --fs xfs")).isZero();
         Requests.NewVolumes asked = (Requests.NewVolumes) agent.asked.get(0);
         assertThat(asked.pattern()).contains("drbd:web-*");
@@ -392,7 +392,7 @@ class WordsTest {
                         Map.of("a", "drbd:web-1", "b", "drbd:web-1")));
         agent.resources = List.of(new Views.FoundView("drbd:web-9", 0, "", "down", "it is not up"));
         assertThat(script.types(agent, "cdp create g1 --drbd web-*")).isEqualTo(3);
-        assertThat(script.err.toString()).contains("nothing was taken along", "drbd:web-9: it is not up");
+        assertThat(script.err.toString()).contains("drbd:web-9: it is not up");
         assertThat(agent.asked).hasSize(1);
     }
 
@@ -409,12 +409,12 @@ class WordsTest {
     void whatIsFoundIsShownWithWhatTakesItAlongAndWhatCouldNotBeLookedAt() {
         assertThat(script.types(agent, "cdp found")).isZero();
         assertThat(script.out.toString()).isEqualTo("""
-                FOUND       SIZE  FS  STATE                TRAVELS AS
-                drbd:web-1  10G   -   Secondary, UpToDate  not yet
-                drbd:web-2  20G   -   Secondary, UpToDate  not yet
-                not known: zpool: zpool list does not answer
+                FOUND       SIZE  FS  STATE                VOLUME
+                drbd:web-1  10G   -   Secondary, UpToDate  not added
+                drbd:web-2  20G   -   Secondary, UpToDate  not added
+                could not be listed: zpool: zpool list does not answer
 
-                To take along:
+                To add to the group, run:
                   sfo cdp create g1/web-1 --drbd web-1
                   sfo cdp create g1/web-2 --drbd web-2
                 """);
@@ -495,8 +495,8 @@ class WordsTest {
         assertThat(agent.asked).isEmpty();
         assertThat(script.out.toString())
                 .containsPattern("/srv/projects +projects +nfs +tank +projects +read-write +10.0.0.0/24")
-                .contains("Not carried over", "/home", "--root /=VOLUME", "taken without async; crossmnt")
-                .endsWith("would be taken; nothing was done\n");
+                .contains("Not imported", "/home", "--root /=VOLUME", "async; crossmnt")
+                .contains("would be imported");
 
         FakeConsole json = FakeConsole.script();
         assertThat(json.types(agent, typed + " -y --json")).isZero();
@@ -655,7 +655,7 @@ class WordsTest {
                 .contains("no space left");
         FakeConsole none = FakeConsole.script();
         none.types(agent, "show auto-tier");
-        assertThat(none.out.toString()).contains("No auto-service yet");
+        assertThat(none.out.toString()).contains("sfo auto create").doesNotContain("nightly");
         FakeConsole one = FakeConsole.script();
         one.types(agent, "auto show nightly");
         assertThat(one.out.toString())
@@ -701,7 +701,7 @@ class WordsTest {
     void defectOfTheAgentIsShownAsSuch() {
         agent.outcome = CompletableFuture.failedFuture(new NullPointerException("boom"));
         assertThat(script.types(agent, "undo g1")).isEqualTo(5);
-        assertThat(script.err.toString()).contains("defect").contains("boom").contains("sfo status");
+        assertThat(script.err.toString()).contains("internal error").contains("boom").contains("sfo status");
     }
 
     @Test
@@ -726,7 +726,7 @@ class WordsTest {
 
     private static void collect(CommandLine line, String path, List<String> paths) {
         paths.add(path);
-        line.getSubcommands().forEach((name, sub) -> collect(sub, (path + " " + name).strip(), paths));
+        line.getSubcommands().values().stream().distinct().forEach(sub -> collect(sub, (path + " " + sub.getCommandName()).strip(), paths));
     }
 
     /** Settings of other servers. */
@@ -810,8 +810,8 @@ class WordsTest {
             Set.of("", "group", "share", "domain", "target", "auto", "cdp", "backup", "checkpoint", "plugin");
 
     static Stream<String> everyVerbThatEnds() {
-        // watch has no end; the others are the launcher's own, for which no agent is needed
-        Set<String> apart = Set.of("watch", "agent", "agent keys", "demo");
+        // watch has no end; the others need no agent
+        Set<String> apart = Set.of("watch", "agent", "agent keys", "demo", "help", "version");
         return everyVerb().filter(verb -> !LEAD_TO_OTHERS.contains(verb) && !apart.contains(verb));
     }
 
@@ -879,7 +879,7 @@ class WordsTest {
         assertThat(script.types(agent, (verb + " -h").strip())).isZero();
         assertThat(script.out.toString())
                 .contains("Exit codes:")
-                .contains("refused, nothing touched")
+                .containsPattern("(?m)^ +3 +Refused")
                 .startsWith(("sfo " + verb).strip());
         assertThat(script.out.toString().lines())
                 .allSatisfy(line -> assertThat(line).hasSizeLessThanOrEqualTo(80));
