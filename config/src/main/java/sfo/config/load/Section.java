@@ -45,7 +45,7 @@ final class Section {
     }
 
     String name(String key) {
-        return text(key, "an appliance's name, such as a or filer-1", v -> Names.name(key, v));
+        return text(key, "an appliance name, such as NAS01 or nas1.example.com", v -> Names.appliance(key, v));
     }
 
     /** A literal address that others can reach: no wildcard, no multicast; names are never looked up. */
@@ -80,7 +80,7 @@ final class Section {
     /** Relative to the settings file. */
     Path path(String key) {
         String text =
-                text(key, "a path; a relative one is taken from the settings file's folder", UnaryOperator.identity());
+                text(key, "a path, absolute or relative to the settings file's directory", UnaryOperator.identity());
         try {
             Path parent = file.toAbsolutePath().getParent();
             return (parent == null ? Path.of(text) : parent.resolve(text)).normalize();
@@ -119,7 +119,7 @@ final class Section {
     }
 
     Duration duration(String key, Duration least) {
-        String expected = "a time of at least " + least.toSeconds() + "s, such as 30s, 5m or 1h";
+        String expected = "a duration of at least " + least.toSeconds() + "s, such as 30s, 5m or 1h";
         if (text(key, expected, UnaryOperator.identity()).isEmpty()) {
             return least;
         }
@@ -196,13 +196,13 @@ final class Section {
                 String nearest = known.stream()
                         .min(Comparator.comparingInt(k -> distance(k, entry.getKey())))
                         .filter(k -> distance(k, entry.getKey()) <= 3)
-                        .map(k -> "did you mean " + k + "? There are ")
-                        .orElse("one of ");
+                        .map(k -> " (did you mean " + k + "?)")
+                        .orElse("");
                 note(
                         entry.getValue(),
                         entry.getKey(),
                         shown(entry.getValue()),
-                        "a key that exists: " + nearest + String.join(", ", known));
+                        "a known key" + nearest + "; valid keys are " + String.join(", ", known));
             }
         }
     }
@@ -261,7 +261,7 @@ final class Section {
     private static String reachable(String key, String text) {
         var address = Cidr.literal(key, text);
         if (address.isAnyLocalAddress() || address.isMulticastAddress()) {
-            throw new Invalid(key, text, "an address of one host, not a wildcard or multicast one");
+            throw new Invalid(key, text, "a host address, not a wildcard or multicast address");
         }
         return text;
     }

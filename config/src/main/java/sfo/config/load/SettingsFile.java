@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -83,7 +84,7 @@ public final class SettingsFile {
             }
         } catch (IOException e) {
             throw new SettingsErrors(
-                    List.of(new Problem(file.toString(), 0, "the settings file", e.toString(), "a text in UTF-8")));
+                    List.of(new Problem(file.toString(), 0, "the settings file", e.toString(), "a UTF-8 text file")));
         }
     }
 
@@ -111,11 +112,11 @@ public final class SettingsFile {
         Path data = sfo.path("data");
         Path run = sfo.path("run");
         if (data.equals(run)) {
-            sfo.problem("run", "another folder than data: it is emptied by a boot");
+            sfo.problem("run", "a directory other than sfo.data, because the run directory is cleared at boot");
         }
         Path socket = sfo.path("socket");
         if (socket.toString().getBytes(StandardCharsets.UTF_8).length > LONGEST_SOCKET) {
-            sfo.problem("socket", "a path of at most " + LONGEST_SOCKET + " bytes; this one is " + socket);
+            sfo.problem("socket", "a path of at most " + LONGEST_SOCKET + " bytes; the full path is " + socket);
         }
         Settings.Endpoint endpoint = endpoint(sfo.section("endpoint"));
         Settings.Tls tls = tls(sfo.section("tls"));
@@ -124,7 +125,7 @@ public final class SettingsFile {
         List<String> witnesses = sfo.addresses("witnesses");
         if (witnesses.contains(endpoint.host()) || witnesses.contains(mirrorAddress)) {
             sfo.problem(
-                    "witnesses", "other hosts than this appliance: its own address answers with a broken cable too");
+                    "witnesses", "addresses of other hosts; this appliance's own address responds even when its link is down");
         }
         Section adapters = sfo.section("adapters");
         Settings.Adapters chosen = new Settings.Adapters(adapters.optionalPath("embedded"));
@@ -132,10 +133,10 @@ public final class SettingsFile {
         Settings.Backups backups = backups(sfo.section("backups"));
         boolean witness = sfo.has("witness") && sfo.flag("witness");
         if (asWitness && !witness) {
-            sfo.problem("witness", "true, since --witness was typed: both have to say that this agent only votes");
+            sfo.problem("witness", "true, because the agent was started with --witness");
         }
         long resyncLimit = sfo.has("resync-limit")
-                ? sfo.bytes("resync-limit", 1 << 20, "bytes a second, from 1M on, such as 100M")
+                ? sfo.bytes("resync-limit", 1 << 20, "a rate in bytes per second of at least 1M, such as 100M")
                 : 0;
         Duration snapshotEvery = sfo.has("snapshot-every")
                 ? sfo.duration("snapshot-every", Duration.ofSeconds(1))
@@ -164,7 +165,7 @@ public final class SettingsFile {
         Settings.Endpoint endpoint =
                 new Settings.Endpoint(section.address("host"), section.port("port"), section.port("hello-port"));
         if (endpoint.port() == endpoint.helloPort()) {
-            section.problem("hello-port", "another port than endpoint.port");
+            section.problem("hello-port", "a port other than endpoint.port");
         }
         section.unknownKeys();
         return endpoint;
@@ -180,10 +181,10 @@ public final class SettingsFile {
     private static List<Settings.Peer> peers(Section sfo, String appliance, Settings.Endpoint endpoint) {
         List<Settings.Peer> peers = new ArrayList<>();
         Map<String, String> taken = new HashMap<>();
-        taken.put(appliance, "this appliance");
+        taken.put(appliance.toLowerCase(Locale.ROOT), "this appliance");
         taken.put(endpoint.host() + " " + endpoint.port(), "this appliance");
         taken.put(endpoint.host() + " " + endpoint.helloPort(), "this appliance");
-        for (Section section : sfo.sections("peers", "a list with every other appliance: peers = [ { … } ]")) {
+        for (Section section : sfo.sections("peers", "a list of all other appliances: peers = [ { … } ]")) {
             String name = section.name("appliance");
             String host = section.address("host");
             int port = section.port("port");
@@ -193,20 +194,20 @@ public final class SettingsFile {
             Optional<Settings.Fence> fence =
                     section.has("fence") ? Optional.of(fence(section.section("fence"))) : Optional.empty();
             section.unknownKeys();
-            unique(section, "appliance", name, name, taken);
+            uniqueName(section, name, taken);
             unique(section, "port", host + " " + port, name, taken);
             unique(section, "hello-port", host + " " + helloPort, name, taken);
             peers.add(new Settings.Peer(name, host, port, helloPort, mirrorAddress, witness, fence));
         }
         if (peers.isEmpty() && sfo.has("peers")) {
-            sfo.problem("peers", "at least one other appliance: there is nothing to fail over to");
+            sfo.problem("peers", "at least one other appliance to fail over to");
         }
         return peers;
     }
 
     private static Settings.Fence fence(Section section) {
         Settings.Fence fence = new Settings.Fence(
-                section.word("agent", FENCE_AGENT, "a program of fence-agents, such as fence_ipmilan"),
+                section.word("agent", FENCE_AGENT, "a program from the fence-agents package, such as fence_ipmilan"),
                 section.has("options") ? fenceOptions(section.section("options")) : Map.of(),
                 section.optionalPath("secrets"),
                 section.has("limit") ? section.duration("limit", Duration.ofSeconds(1)) : Duration.ofMinutes(1));
@@ -218,11 +219,11 @@ public final class SettingsFile {
         Map<String, String> options = new TreeMap<>();
         for (String name : section.keys()) {
             if (SECRET.matcher(name).find()) {
-                section.problem(name, "no secret here: it belongs into the file that \"secrets\" names", "(not shown)");
+                section.problem(name, "no secrets in this file; move the option to the file named by \"secrets\"", "(not shown)");
             } else if (name.equals("action")) {
-                section.problem(name, "no action: the agent is told by sfo what to do");
+                section.problem(name, "no action option; the action is chosen automatically");
             } else {
-                options.put(name, section.word(name, ONE_LINE, "a text of one line"));
+                options.put(name, section.word(name, ONE_LINE, "a single line of text"));
             }
         }
         return options;
@@ -231,14 +232,21 @@ public final class SettingsFile {
     private static void unique(Section section, String key, String value, String by, Map<String, String> taken) {
         String other = taken.putIfAbsent(value, by);
         if (other != null && !value.isBlank()) {
-            section.problem(key, "one that is not taken; " + value + " is " + other + "'s");
+            section.problem(key, "an unused address and port; " + value + " is already used by " + other);
+        }
+    }
+
+    private static void uniqueName(Section section, String name, Map<String, String> taken) {
+        String other = taken.putIfAbsent(name.toLowerCase(Locale.ROOT), "peer " + name);
+        if (other != null && !name.isBlank()) {
+            section.problem("appliance", "a name that differs from the name of " + other + " by more than case");
         }
     }
 
     private static Settings.Backups backups(Section section) {
         Settings.Backups backups = new Settings.Backups(
                 section.duration("every", Duration.ofSeconds(1)),
-                section.number("keep", 2, 10_000, "how many to keep, 2 to 10000"),
+                section.number("keep", 2, 10_000, "the number of backups to keep, 2 to 10000"),
                 section.duration("verify-every", Duration.ofSeconds(1)));
         section.unknownKeys();
         return backups;

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SettingsFileTest {
     @TempDir
@@ -99,7 +100,7 @@ class SettingsFileTest {
         assertThat(SettingsFile.load(member).servers()).hasSize(1);
         assertThat(catchThrowableOfType(SettingsErrors.class, () -> SettingsFile.load(member, true)))
                 .hasMessageContaining("sfo.witness is missing")
-                .hasMessageContaining("--witness was typed");
+                .hasMessageContaining("started with --witness");
         for (boolean typed : new boolean[] {false, true}) {
             Settings settings = SettingsFile.load(witness, typed);
             assertThat(settings.witness()).isTrue();
@@ -143,6 +144,26 @@ class SettingsFileTest {
         assertThat(load(fenced("agent = /tmp/mine, options { action = on }")))
                 .hasMessageContaining("fence.agent \"/tmp/mine\"")
                 .hasMessageContaining("fence.options.action");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"NAS01", "nas1.example.com", "truenas.example.com", "01.example.com", "filer_1"})
+    void applianceNamesMayBeUnquotedHostNames(String name) throws IOException {
+        assertThat(SettingsFile.load(write(example.replace("appliance = a", "appliance = " + name)))
+                        .appliance())
+                .isEqualTo(name);
+        assertThat(SettingsFile.load(write(example.replace("appliance = b", "appliance = " + name)))
+                        .peers())
+                .extracting(Settings.Peer::appliance)
+                .containsExactly(name);
+    }
+
+    @Test
+    void applianceNamesThatDifferOnlyInCaseAreRefused() throws IOException {
+        assertThat(load(example.replace("appliance = a", "appliance = B")))
+                .hasMessageContainingAll("sfo.peers[0].appliance \"b\"", "this appliance", "case");
+        assertThat(load(example.replace("# , { appliance = w", ", { appliance = B")))
+                .hasMessageContainingAll("sfo.peers[1].appliance \"B\"", "peer b", "case");
     }
 
     private String fenced(String fence) {

@@ -140,12 +140,12 @@ public final class Client {
         } catch (InvalidPathException | IOException e) {
             String why = String.valueOf(e.getMessage());
             if (why.contains("ermission denied")) {
-                throw new NoAgent("the agent's socket " + socket + " is not ours to open (" + why
-                        + "). Run sfo as root, or as the user that the agent runs as");
+                throw new NoAgent("cannot open the agent's socket " + socket + " (" + why
+                        + "). Run sfo as root or as the agent's user");
             }
-            throw new NoAgent("no agent answers at " + socket + " (" + why
-                    + "). Start one: sfo agent --config FILE. If it has another socket: sfo --socket PATH ..., or set"
-                    + " SFO_SOCKET");
+            throw new NoAgent("cannot connect to the agent at " + socket + " (" + why
+                    + "). To start the agent, run: sfo agent --config FILE. If it uses another socket, pass"
+                    + " --socket PATH or set SFO_SOCKET");
         }
     }
 
@@ -160,9 +160,9 @@ public final class Client {
             try {
                 sleep(TAKEN_MILLIS);
                 if (!taken) {
-                    complain("the agent at " + socket + " takes the connection and does not answer within "
-                            + TAKEN_MILLIS / 1000 + " s: it hangs, or is stopped. Killing it and starting it again"
-                            + " touches nothing that is served");
+                    complain("the agent at " + socket + " accepted the connection but did not respond within "
+                            + TAKEN_MILLIS / 1000 + " s. The agent is hung or suspended. Killing and restarting it"
+                            + " does not stop the group's servers");
                     Runtime.getRuntime().halt(ExitCode.NO_AGENT.code());
                 }
             } catch (InterruptedException | IOException e) {
@@ -178,8 +178,8 @@ public final class Client {
             taken = true;
             if (frame == null) {
                 detach = null;
-                complain("the agent ended the connection before the command was over. What it had begun goes on or is"
-                        + " undone when an agent runs again: see sfo history, sfo status");
+                complain("the agent closed the connection before the command finished. An operation in progress continues"
+                        + " or is rolled back when the agent restarts. To see the outcome, run: sfo history, then: sfo status");
                 return ExitCode.NO_AGENT.code();
             }
             if (frame.has(Frame.EXIT)) {

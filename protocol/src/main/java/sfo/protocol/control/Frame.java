@@ -207,7 +207,7 @@ public final class Frame {
             }
             if (at == from || at - from > 18 || line.charAt(at - 1) == '-') {
                 at = from;
-                throw malformed("a text, a whole number, true, false or a list of texts");
+                throw malformed("a string, an integer, true, false or a list of strings");
             }
             return Long.valueOf(line.substring(from, at));
         }
@@ -237,7 +237,7 @@ public final class Frame {
                 case 'f' -> '\f';
                 case 'u' -> unicode();
                 case '"', '\\', '/' -> c;
-                default -> throw malformed("one of the escapes of JSON");
+                default -> throw malformed("a JSON escape sequence");
             };
         }
 
@@ -255,7 +255,7 @@ public final class Frame {
 
         private char take() throws Malformed {
             if (at >= line.length()) {
-                throw malformed("the text to end with '\"'");
+                throw malformed("the string to end with '\"'");
             }
             return line.charAt(at++);
         }
@@ -290,7 +290,7 @@ public final class Frame {
         }
 
         private Malformed malformed(String expected) {
-            return new Malformed("not a frame of the control socket: expected " + expected + " at character " + at);
+            return new Malformed("malformed control socket frame: expected " + expected + " at character " + at);
         }
     }
 }

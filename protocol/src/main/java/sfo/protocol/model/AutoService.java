@@ -103,7 +103,7 @@ public record AutoService(
                 .findFirst()
                 .filter(RESERVED::contains)
                 .isPresent()) {
-            throw new Invalid("path", path, "a folder of users: none of " + String.join(", ", RESERVED));
+            throw new Invalid("path", path, "a directory other than the reserved " + String.join(", ", RESERVED));
         }
         if (schedule.isBlank()) {
             throw new Invalid("schedule", schedule, "a cron expression of five fields, such as \"0 3 * * *\"");
@@ -112,30 +112,30 @@ public record AutoService(
         if (kind == Kind.SYNC || kind == Kind.TIER) {
             streams = Destination.parse(destination).isStream();
         } else if (!destination.isEmpty() || !path.isEmpty()) {
-            throw new Invalid("destination or path", destination + path, "none: only a sync and a tier have them");
+            throw new Invalid("destination or path", destination + path, "no value; only --sync and --tier services have a destination or path");
         }
         if (deletes && kind != Kind.SYNC) {
-            throw new Invalid("kind", kind, "SYNC, if what is gone here is to go at the destination, too");
+            throw new Invalid("kind", kind, "SYNC, because --delete applies only to --sync services");
         }
         if (streams && (kind == Kind.TIER || deletes || !path.isEmpty())) {
             throw new Invalid(
                     "destination",
                     destination,
-                    "one for rsync, such as HOST:/FOLDER: a stream takes the whole volume as it is, without --tier, --path and"
-                            + " --delete");
+                    "an rsync destination such as HOST:/DIRECTORY; zfs:// and btrfs:// destinations receive the whole volume"
+                            + " and do not support --tier, --path or --delete");
         }
         if (retention.equals(Retention.NONE) ? kind == Kind.SNAP : kind != Kind.SNAP && !streams) {
             throw new Invalid(
                     "retention of " + name,
                     retention.count(),
-                    "of a snap, else only of a sync to zfs:// or btrfs://, how many or for how many days to keep: --keep,"
-                            + " --keep-days");
+                    "--keep or --keep-days for a --snap service; they are optional for a --sync to zfs:// or btrfs://"
+                            + " and not allowed otherwise");
         }
         if ((kind == Kind.TIER) == selection.equals(Selection.NONE)) {
             throw new Invalid(
-                    "selection of " + name,
+                    "file selection of " + name,
                     selection.pattern(),
-                    "of a tier, and of no other kind, which files: --older-than, --larger-than or --pattern");
+                    "--older-than, --larger-than or --pattern for a --tier service; they are not allowed otherwise");
         }
     }
 
@@ -145,7 +145,7 @@ public record AutoService(
             ZoneId.of(text);
             return text;
         } catch (DateTimeException e) {
-            throw new Invalid("time zone", text, "one such as UTC or Europe/Berlin");
+            throw new Invalid("time zone", text, "a time zone name such as UTC or Europe/Berlin");
         }
     }
 

@@ -15,7 +15,7 @@ public record BackupRef(String appliance, long epoch, long sequence) implements 
             .thenComparingLong(BackupRef::sequence);
 
     public BackupRef {
-        Names.name("appliance", appliance);
+        Names.appliance("appliance", appliance);
         if (epoch < 1) {
             throw new Invalid("epoch", epoch, "1 or more");
         }

@@ -64,8 +64,8 @@ public record Destination(Kind kind, String text, Optional<String> login, Option
         throw new Invalid(
                 "destination",
                 given,
-                "/FOLDER, HOST:/FOLDER (by ssh), rsync://HOST/MODULE, zfs://HOST/POOL/DATASET or btrfs://HOST/FOLDER (without"
-                        + " HOST: here), without '..'");
+                "/DIRECTORY, HOST:/DIRECTORY (SSH), rsync://HOST/MODULE, zfs://HOST/POOL/DATASET or btrfs://HOST/DIRECTORY,"
+                        + " without '..'; omit HOST for a local zfs:// or btrfs:// destination");
     }
 
     private static Destination remote(Kind kind, String text, Matcher found) {

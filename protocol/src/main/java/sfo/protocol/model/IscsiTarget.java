@@ -51,17 +51,18 @@ public record IscsiTarget(
         Set<Integer> numbers = new HashSet<>();
         for (Lun lun : luns) {
             if (!numbers.add(lun.number())) {
-                throw new Invalid("LUN", lun.number(), "a number that target " + name + " does not have yet");
+                throw new Invalid("LUN", lun.number(), "a number that target " + name + " does not already use");
             }
         }
         initiators.forEach(IscsiTarget::initiator);
         clients.forEach(Cidr::client);
+        clients = Cidr.withPrefixLengths(clients);
         chapUser.ifPresent(IscsiTarget::user);
         if (!initiators.isEmpty() && !clients.isEmpty()) {
             throw new Invalid(
                     "clients of target " + name,
                     String.join(", ", clients),
-                    "initiators' names or clients' addresses, not both; to give up the one: --every-initiator or --everyone");
+                    "initiator names or client addresses, not both; clear one list with --every-initiator or --everyone");
         }
     }
 
@@ -94,7 +95,7 @@ public record IscsiTarget(
         if (text.length() > LONGEST
                 || !(IQN.matcher(text).matches() || OTHER.matcher(text).matches())) {
             throw new Invalid(
-                    "initiator", text, "the name that it logs in with, such as iqn.1993-08.org.debian:01:0123456789ab");
+                    "initiator", text, "an iSCSI initiator name, such as iqn.1993-08.org.debian:01:0123456789ab");
         }
         return text;
     }

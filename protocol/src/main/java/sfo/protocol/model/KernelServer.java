@@ -32,6 +32,6 @@ public enum KernelServer {
                 return server;
             }
         }
-        throw new Invalid("server of the kernel", text, "nfs or iscsi");
+        throw new Invalid("kernel server", text, "nfs or iscsi");
     }
 }

@@ -23,7 +23,7 @@ public record Lun(int number, String volume, String path, long bytes, String ser
             throw new Invalid("path", path, "a file below the volume's root, without a comma");
         }
         if (bytes < LEAST || bytes % BLOCK != 0) {
-            throw new Invalid("size", bytes, "at least 16 MiB, in whole blocks of " + BLOCK + " bytes");
+            throw new Invalid("size", bytes, "at least 16 MiB and a multiple of " + BLOCK + " bytes");
         }
         if (!serial.matches("[0-9A-Za-z]{8,32}")) {
             throw new Invalid("serial", serial, "8 to 32 letters and digits");

@@ -16,10 +16,10 @@ public record Mac(@JsonValue String value) {
             throw new Invalid("MAC", value, "six octets such as 02:77:00:00:01:00");
         }
         if (value.equals("00:00:00:00:00:00")) {
-            throw new Invalid("MAC", value, "an address that is not zero");
+            throw new Invalid("MAC", value, "a non-zero address");
         }
         if ((Integer.parseInt(value.substring(0, 2), 16) & 1) == 1) {
-            throw new Invalid("MAC", value, "a unicast address (the first octet is even), not a multicast one");
+            throw new Invalid("MAC", value, "a unicast address (with an even first octet), not a multicast address");
         }
     }
 

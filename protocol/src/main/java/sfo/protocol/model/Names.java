@@ -3,9 +3,14 @@ package sfo.protocol.model;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** The rule for names of appliances, groups, volumes and shares. */
+/** The rules for names of appliances, groups, volumes and shares. */
 public final class Names {
     private static final Pattern NAME = Pattern.compile("[a-z0-9]([a-z0-9_-]{0,30}[a-z0-9])?");
+    private static final String LABEL = "[A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?";
+    private static final Pattern APPLIANCE = Pattern.compile(LABEL + "(\\." + LABEL + ")*");
+    /** The limit of both a Linux host name and a certificate's common name. */
+    private static final int LONGEST_APPLIANCE = 64;
+
     private static final Pattern SHARE = Pattern.compile("[A-Za-z0-9]([A-Za-z0-9_.-]{0,78}[A-Za-z0-9])?");
     private static final Pattern DEVICE = Pattern.compile("[A-Za-z0-9_.:-]{1,15}");
 
@@ -15,7 +20,26 @@ public final class Names {
     public static String name(String what, String value) {
         if (!NAME.matcher(value).matches()) {
             throw new Invalid(
-                    what, value, "1 to 32 of a-z, 0-9, '-' and '_', beginning and ending with a letter or digit");
+                    what, value, "1 to 32 lower-case letters, digits, '-' and '_', beginning and ending with a letter or digit");
+        }
+        return value;
+    }
+
+    /**
+     * Validates an appliance name, such as {@code a}, {@code NAS01} or {@code nas1.example.com}. Names are case-sensitive
+     * and are never resolved. A valid name is safe in file names, actor names, ZFS dataset names and certificates.
+     *
+     * @param what the subject of the error message
+     * @return {@code value}, unchanged
+     * @throws Invalid unless {@code value} is a host name of at most 64 characters; underscores are allowed
+     */
+    public static String appliance(String what, String value) {
+        if (value.length() > LONGEST_APPLIANCE || !APPLIANCE.matcher(value).matches()) {
+            throw new Invalid(
+                    what,
+                    value,
+                    "a host name such as NAS01 or nas1.example.com: at most " + LONGEST_APPLIANCE
+                            + " letters, digits, '-', '_' and '.', with a letter or digit at both ends and around each dot");
         }
         return value;
     }
@@ -31,7 +55,7 @@ public final class Names {
         return value;
     }
 
-    /** @throws Invalid unless {@code value} stays below the folder that it is relative to, and fits on a line of settings */
+    /** @throws Invalid unless {@code value} stays below its base directory and fits on one line of a configuration file */
     public static String path(String value) {
         if (value.startsWith("/")
                 || List.of(value.split("/")).contains("..")

@@ -38,7 +38,7 @@ public record ServiceHistory(List<ServiceRun> runs) {
                         r.started(),
                         Optional.empty(),
                         ServiceRun.Outcome.INTERRUPTED,
-                        "nobody saw its end on " + r.appliance())))
+                        "no result was recorded for the run on " + r.appliance())))
                 .orElse(this);
     }
 }

@@ -32,6 +32,7 @@ public record Share(
         Names.share(name);
         Names.name("volume", volume);
         Names.path(path);
+        clients = Cidr.withPrefixLengths(clients);
         if (id < 1 || id > 65535) {
             throw new Invalid("id", id, "1 to 65535");
         }

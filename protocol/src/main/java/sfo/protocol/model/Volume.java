@@ -87,7 +87,7 @@ public record Volume(
             throw new Invalid("size", bytes, "at least 16 MiB");
         }
         if (sized && fileSystem == FileSystem.ZFS && bytes < 64L << 20) {
-            throw new Invalid("size", bytes, "at least 64 MiB, the least that a ZFS pool takes");
+            throw new Invalid("size", bytes, "at least 64 MiB, the minimum size of a ZFS pool");
         }
         if (port < 1 || port > 65535) {
             throw new Invalid("port", port, "1 to 65535");

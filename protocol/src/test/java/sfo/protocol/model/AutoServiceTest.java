@@ -37,11 +37,11 @@ class AutoServiceTest {
         assertThatThrownBy(() -> service(Kind.SNAP, Retention.NONE, "", false, Selection.NONE))
                 .hasMessageContaining("--keep");
         assertThatThrownBy(() -> service(Kind.SCRUB, seven, "", false, Selection.NONE))
-                .hasMessageContaining("of a snap");
+                .hasMessageContaining("for a --snap service");
         assertThatThrownBy(() -> service(Kind.SNAP, seven, "/x", false, Selection.NONE))
-                .hasMessageContaining("only a sync and a tier");
+                .hasMessageContaining("only --sync and --tier");
         assertThatThrownBy(() -> service(Kind.SYNC, Retention.NONE, "", false, Selection.NONE))
-                .hasMessageContaining("/FOLDER");
+                .hasMessageContaining("/DIRECTORY");
         assertThatThrownBy(() -> service(Kind.TIER, Retention.NONE, "/x", false, Selection.NONE))
                 .hasMessageContaining("--older-than");
         assertThatThrownBy(() -> service(Kind.TIER, Retention.NONE, "/x", true, old))
@@ -67,7 +67,7 @@ class AutoServiceTest {
                         true,
                         AT))
                 .isInstanceOf(Invalid.class)
-                .hasMessageContaining("a folder of users");
+                .hasMessageContaining("reserved");
     }
 
     @ParameterizedTest
@@ -110,9 +110,9 @@ class AutoServiceTest {
         AutoService sync = service(Kind.SYNC, new Retention(7, 0), given, false, Selection.NONE);
         assertThat(sync.retention().count()).isEqualTo(7);
         assertThatThrownBy(() -> service(Kind.SYNC, Retention.NONE, given, true, Selection.NONE))
-                .hasMessageContaining("without --tier, --path and --delete");
+                .hasMessageContaining("--tier, --path or --delete");
         assertThatThrownBy(() -> service(Kind.TIER, Retention.NONE, given, false, new Selection("", 1, 0)))
-                .hasMessageContaining("without --tier");
+                .hasMessageContaining("not support --tier");
     }
 
     @ParameterizedTest

@@ -68,7 +68,7 @@ class IscsiTargetTest {
         assertThatThrownBy(() -> new Lun(1, "tank", "a,bstype=sg", 64L << 20, "5f0c3b2a19d84e77"))
                 .hasMessageContaining("without a comma");
         assertThatThrownBy(() -> new Lun(1, "tank", "luns/x", (64L << 20) + 1, "5f0c3b2a19d84e77"))
-                .hasMessageContaining("whole blocks");
+                .hasMessageContaining("a multiple of");
         assertThatThrownBy(() -> new Lun(1, "tank", "luns/x", 64L << 20, "a,b"))
                 .hasMessageContaining("letters and digits");
     }
