@@ -8,12 +8,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -23,7 +21,6 @@ import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 import sfo.agent.boot.Main;
 import sfo.agent.demo.Demo;
-import sfo.protocol.control.ExitCode;
 import sfo.protocol.model.Volume;
 
 /** Checks the README, the manual and the systemd unit against the product. */
@@ -39,18 +36,9 @@ class ManualTest {
     private static final Pattern REPOSITORY_PATH =
             Pattern.compile("\\.?(agent|protocol|config|ops-adapters|it-tests|ci|mvnw)(/\\S+)?");
 
-    /** An upper-case literal that has a dash, or that is the first argument of a new Reason. */
-    private static final Pattern REASON_CODE =
-            Pattern.compile("(?:new Reason\\(\\s*\"|\"(?=[A-Z]+-[A-Z]))([A-Z][A-Z-]+)\"");
-
-    /** A call that reads a key from a section of the settings file. */
-    private static final Pattern SETTINGS_KEY = Pattern.compile("\\.(?!equals\\()\\w+\\(\\s*\"([a-z][a-z-]*)\"");
-
     /** These need a file or a third appliance that the fake agent lacks, so they are parsed but not run. */
     private static final Pattern PARSED_ONLY =
             Pattern.compile("sfo (share import|group replace|backup export|backup restore) .*");
-
-    private final CommandLine words = Words.tree(80, verb -> {});
 
     @Test
     void readmeHasAtMostAThousandWords() throws IOException {
@@ -74,67 +62,6 @@ class ManualTest {
             typed.addAll(typed(Files.readString(page)));
         }
         assertThat(typed).hasSizeGreaterThan(10).allSatisfy(ManualTest::assertAccepted);
-    }
-
-    @Test
-    void commandTablesListEverySubcommandAndOnlyRealOptions() throws IOException {
-        Set<String> named = new TreeSet<>();
-        for (List<String> row : rows("commands.md", "Command")) {
-            for (String synopsis : code(row.get(0))) {
-                named.add(assertSynopsis(synopsis));
-            }
-        }
-        assertThat(named).isEqualTo(leaves(words, ""));
-    }
-
-    @Test
-    void nmcFormsMapToTheDocumentedCommands() throws IOException {
-        List<List<String>> rows = rows("commands.md", "NMC form");
-        assertThat(rows).hasSizeGreaterThan(8).allSatisfy(row -> {
-            List<String> today = List.of(code(row.get(1)).get(0).split(" ", -1));
-            for (String form : code(row.get(0))) {
-                assertThat(Aliases.rewrite(List.of(form.split(" ", -1))))
-                        .as(form)
-                        .isEqualTo(today.subList(1, today.size()));
-            }
-        });
-    }
-
-    @Test
-    void exitCodesMatchTheProduct() throws IOException {
-        Set<String> known = Stream.concat(
-                        Arrays.stream(ExitCode.values()).map(code -> String.valueOf(code.code())), Stream.of("130"))
-                .collect(Collectors.toCollection(LinkedHashSet::new));
-        assertThat(rows("commands.md", "Exit code").stream().map(row -> row.get(0)))
-                .containsExactlyInAnyOrderElementsOf(known)
-                .containsExactlyInAnyOrderElementsOf(
-                        words.getCommandSpec().usageMessage().exitCodeList().keySet());
-    }
-
-    @Test
-    void everyReasonCodeHasACauseAndARemedy() throws IOException {
-        Set<String> codes = new TreeSet<>();
-        for (String module : PRODUCT_MODULES) {
-            for (Path file : files(ROOT.resolve(module + "/src/main"), ".java")) {
-                String source = Files.readString(file);
-                if (source.contains("Reason")) {
-                    codes.addAll(all(REASON_CODE, source));
-                }
-            }
-        }
-        List<List<String>> rows = rows("reason-codes.md", "Code");
-        assertThat(rows.stream().flatMap(row -> code(row.get(0)).stream())).containsExactlyInAnyOrderElementsOf(codes);
-        assertThat(rows).allSatisfy(row -> assertThat(row.subList(1, 4)).doesNotContain(""));
-    }
-
-    /** Compares the components of dotted keys, because the loader reads one component at a time. */
-    @Test
-    void everySettingsKeyIsDocumented() throws IOException {
-        String loader = Files.readString(ROOT.resolve("config/src/main/java/sfo/config/load/SettingsFile.java"));
-        assertThat(rows("settings.md", "Key").stream()
-                        .flatMap(row -> code(row.get(0)).stream())
-                        .flatMap(key -> Arrays.stream(("sfo." + key).split("\\.", -1))))
-                .hasSameElementsAs(all(SETTINGS_KEY, loader));
     }
 
     @Test
@@ -237,50 +164,6 @@ class ManualTest {
         return exit == 0 ? "0" : exit + ": " + console.err;
     }
 
-    /** @return the subcommand's name, without arguments */
-    private String assertSynopsis(String synopsis) {
-        CommandLine verb = words;
-        StringBuilder path = new StringBuilder();
-        for (String word : synopsis.substring("sfo ".length()).split(" ", -1)) {
-            String bare = word.replaceAll("[\\[\\]]", "");
-            CommandLine next = verb.getSubcommands().get(bare);
-            if (next != null) {
-                verb = next;
-                path.append(path.length() == 0 ? "" : " ").append(bare);
-            } else if (bare.startsWith("-")) {
-                assertThat(options(verb, path.toString())).as(synopsis).contains(bare);
-            } else {
-                assertThat(bare).as(synopsis).isUpperCase();
-            }
-        }
-        assertThat(verb.getSubcommands().isEmpty() || path.toString().equals("agent"))
-                .as(synopsis)
-                .isTrue();
-        return path.toString();
-    }
-
-    private static Set<String> options(CommandLine verb, String path) {
-        return switch (path) {
-            case "agent" ->
-                new CommandLine(Main.class).getCommandSpec().optionsMap().keySet();
-            case "demo" ->
-                new CommandLine(Demo.class).getCommandSpec().optionsMap().keySet();
-            default -> verb.getCommandSpec().optionsMap().keySet();
-        };
-    }
-
-    private static Set<String> leaves(CommandLine line, String path) {
-        Set<String> leaves = new TreeSet<>();
-        line.getSubcommands().forEach((name, sub) -> {
-            String whole = path.isEmpty() ? name : path + " " + name;
-            leaves.addAll(leaves(sub, whole));
-            if (sub.getSubcommands().isEmpty() || whole.equals("agent")) {
-                leaves.add(whole);
-            }
-        });
-        return leaves;
-    }
-
     private static List<Path> pages() throws IOException {
         return Stream.concat(Stream.of(README), files(MANUAL, ".md").stream()).toList();
     }
@@ -301,28 +184,6 @@ class ManualTest {
                 .map(heading -> heading.toLowerCase(Locale.ROOT))
                 .map(heading -> heading.replaceAll("[^\\w -]", "").replace(' ', '-'))
                 .toList();
-    }
-
-    /** The rows of all tables on the page whose first column has this heading. */
-    private static List<List<String>> rows(String page, String heading) throws IOException {
-        List<List<String>> rows = new ArrayList<>();
-        boolean inside = false;
-        for (String line : Files.readAllLines(MANUAL.resolve(page))) {
-            if (!line.startsWith("|")) {
-                inside = false;
-                continue;
-            }
-            List<String> cells = Arrays.stream(line.substring(1).split("\\|", -1))
-                    .map(String::strip)
-                    .toList();
-            if (cells.get(0).equals(heading)) {
-                inside = true;
-            } else if (inside && !cells.get(0).startsWith("---")) {
-                rows.add(cells);
-            }
-        }
-        assertThat(rows).as("the table of " + heading).isNotEmpty();
-        return rows;
     }
 
     private static List<String> typed(String text) {

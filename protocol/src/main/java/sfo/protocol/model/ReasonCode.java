@@ -1,0 +1,451 @@
+package sfo.protocol.model;
+
+import java.util.List;
+import sfo.protocol.model.Reason.Weight;
+
+/**
+ * The catalogue of the codes in {@link Reason#code}, from which the manual's reason code page is generated. Causes and
+ * remedies are Markdown, with links relative to the manual. A newer peer may send a code that is not listed here.
+ */
+public enum ReasonCode {
+    ADDRESS_ANSWERS(
+            Area.LIVENESS,
+            "A host answers on the failover address",
+            "Power the old appliance off, or remove the duplicate address",
+            Weight.BLOCKS),
+    DEATH_UNPROVED(
+            Area.LIVENESS,
+            "No channel can confirm that the peer is down",
+            "Check local cables and the `witnesses` setting. Use `--override` if the peer is off",
+            Weight.BLOCKS),
+    DISK_UNGUARDED(
+            Area.LIVENESS,
+            "An unreachable member may still be using a shared disk",
+            "Configure a fence device. If the member is off, fail over with `--override` or resume with `--reason`",
+            Weight.BLOCKS),
+    FENCE_FAILED(
+            Area.LIVENESS,
+            "The fence device did not confirm the power-off",
+            "Power the peer off manually, then use `--override`",
+            Weight.BLOCKS),
+    FENCE_SILENT(
+            Area.LIVENESS,
+            "The fence device does not answer a status query",
+            "Check the device, its settings and `sfo plugin list`",
+            Weight.BLOCKS),
+    FENCE_WRONG(
+            Area.LIVENESS,
+            "The device reports \"off\" for a responding peer",
+            "Correct the settings; they name another machine",
+            Weight.BLOCKS),
+    LEASE_UNKNOWN(
+            Area.LIVENESS,
+            "The active appliance never reported that the lease applies to its current claim",
+            "Use `--override` if that appliance is off",
+            Weight.BLOCKS),
+    LOOK_FAILED(
+            Area.LIVENESS,
+            "The pre-flight checks could not run",
+            "Retry. Check the host's load and the log",
+            Weight.BLOCKS),
+    NO_FENCE(
+            Area.LIVENESS,
+            "`--fence` was given, but the peer has no fence device",
+            "Configure one, or power the peer off manually",
+            Weight.BLOCKS),
+    PEER_ALIVE(
+            Area.LIVENESS,
+            "The peer still responds",
+            "Power it off, or use `--fence`",
+            Weight.BLOCKS),
+    ALREADY_HOLDS(
+            Area.OWNERSHIP,
+            "This appliance already serves the group",
+            "No failover is needed",
+            Weight.BLOCKS),
+    HELD_ELSEWHERE(
+            Area.OWNERSHIP,
+            "On resume, another member serves the group or knows a higher or conflicting claim",
+            "Run `sfo status` on that member",
+            Weight.BLOCKS),
+    HELD_HERE(
+            Area.OWNERSHIP,
+            "This appliance owns the claim but is not serving",
+            "Start a peer, or run `sfo resume`",
+            Weight.BLOCKS),
+    HOME_BUSY(
+            Area.OWNERSHIP,
+            "On undo, the home is serving, running an operation or still joining the cluster",
+            "Run `sfo status` on the home, and retry when it is a standby",
+            Weight.BLOCKS),
+    HOME_SILENT(
+            Area.OWNERSHIP,
+            "On undo, the home is unreachable",
+            "Start the home and its agent",
+            Weight.BLOCKS),
+    MEMBER_SILENT(
+            Area.OWNERSHIP,
+            "A standby sends no heartbeats",
+            "Start its agent or repair the network",
+            Weight.BLOCKS),
+    NO_MAJORITY(
+            Area.OWNERSHIP,
+            "Too few voters acknowledged a claim or a change",
+            "Start the other agents. Use `--override` only if none of them serves the group",
+            Weight.BLOCKS),
+    OVERRIDDEN(
+            Area.OWNERSHIP,
+            "An operator used `--override`",
+            "Review the outcome, then run `sfo resolve`",
+            Weight.WARNS),
+    TERMS_CHANGE(
+            Area.OWNERSHIP,
+            "A change of members, witnesses or lease is waiting for a majority",
+            "Check `sfo members`, or restore the previous values with `sfo group set`",
+            Weight.WARNS),
+    WITNESS(
+            Area.OWNERSHIP,
+            "The command was run on a witness",
+            "Run it on a member",
+            Weight.BLOCKS),
+    WITNESS_SILENT(
+            Area.OWNERSHIP,
+            "A witness sends no heartbeats",
+            "Start its agent or repair the network",
+            Weight.WARNS),
+    WRONG_APPLIANCE(
+            Area.OWNERSHIP,
+            "The command must run on the active appliance",
+            "Run it on the appliance named",
+            Weight.BLOCKS),
+    WRONG_HOLDER(
+            Area.OWNERSHIP,
+            "`--from` names an appliance that does not own the group",
+            "Correct or omit `--from`",
+            Weight.BLOCKS),
+    BACKING_UNUSABLE(
+            Area.STORAGE,
+            "A backing is missing, too small, in use or not empty",
+            "Choose another disk, or erase it with `--wipe`",
+            Weight.BLOCKS),
+    BY_SNAPSHOTS(
+            Area.STORAGE,
+            "The replica ends at the last snapshot. This is expected and does not fail `sfo check`",
+            "Fail over with `--accept-loss`",
+            Weight.LOSSY),
+    CANNOT_TRAVEL(
+            Area.STORAGE,
+            "Storage that matches a pattern cannot become a volume",
+            "Correct the stated cause, or narrow the pattern",
+            Weight.BLOCKS, Weight.WARNS),
+    CHILD_NOT_REPLICATED(
+            Area.STORAGE,
+            "A `--btrfs` or `--zfs` volume has nested subvolumes or datasets, which its replica lacks",
+            "Replace each with a directory, or move its files to a volume of its own",
+            Weight.LOSSY),
+    DISK_IS_COPY(
+            Area.STORAGE,
+            "A shared disk has the volume's file system, but another WWID than on the active appliance",
+            "Present the same disk to every member. If the array replicates it, use `--accept-loss`",
+            Weight.LOSSY),
+    DRBD_MAY_STALL(
+            Area.STORAGE,
+            "DRBD's `ko-count`, `fencing` or `quorum` lets a hung or lost replica stop writes indefinitely",
+            "Change the setting named, then run `drbdadm adjust`",
+            Weight.WARNS),
+    DRBD_NO_QUORUM(
+            Area.STORAGE,
+            "The DRBD 9 resource has no quorum here",
+            "Run `drbdadm adjust` on every node. If the other appliance is off, disable quorum with the command shown",
+            Weight.BLOCKS),
+    DRBD_PEER_UNKNOWN(
+            Area.STORAGE,
+            "Several DRBD peers have a disk, and none is named after the other appliance",
+            "Use the appliance names as host names, or check `drbdadm status` and use `--accept-loss`",
+            Weight.LOSSY),
+    LEFT_BEHIND(
+            Area.STORAGE,
+            "Storage matches a saved pattern but is not in the group",
+            "Add it with the command shown, or remove the pattern with `--no-pattern`",
+            Weight.WARNS),
+    MIRROR_ASYNC(
+            Area.STORAGE,
+            "The volume uses `--mode async`, or DRBD protocol A or B",
+            "Fail over with `--accept-loss`. Use synchronous replication for data that matters",
+            Weight.LOSSY),
+    MIRROR_BEHIND(
+            Area.STORAGE,
+            "The replica is or may be out of date",
+            "Restore replication, or use `--accept-loss`",
+            Weight.LOSSY),
+    MIRROR_DIVERGED(
+            Area.STORAGE,
+            "The home has writes that the survivor never received",
+            "See [Split brain](runbook.md#split-brain)",
+            Weight.LOSSY),
+    MIRROR_FAILED(
+            Area.STORAGE,
+            "A replica has failed, or its backing is not the recorded disk",
+            "Repair the fault, or [rebuild the replica](runbook.md#an-appliance-was-reinstalled-or-has-a-new-disk)",
+            Weight.BLOCKS),
+    MIRROR_IDLE(
+            Area.STORAGE,
+            "A volume is not being mirrored, so an undo could not finish",
+            "Check `sfo cdp show`. After `sfo cdp disable`, run `sfo cdp enable`",
+            Weight.BLOCKS),
+    MIRROR_MISSING(
+            Area.STORAGE,
+            "A member has no replica of the volume",
+            "[Rebuild the replica](runbook.md#an-appliance-was-reinstalled-or-has-a-new-disk)",
+            Weight.BLOCKS),
+    MIRROR_UNFIT(
+            Area.STORAGE,
+            "The replica is new, partly resynchronised or failed",
+            "Check `sfo cdp show`. Repair the fault, or bring the primary back to finish the resync",
+            Weight.BLOCKS),
+    MOUNT_BUSY(
+            Area.STORAGE,
+            "On undo, a local process or mount is using a volume",
+            "Stop the process or unmount what is named",
+            Weight.BLOCKS),
+    NOT_FOUND(
+            Area.STORAGE,
+            "A volume that matches a saved pattern is absent here",
+            "Check `sfo cdp found` and restore the resource",
+            Weight.WARNS),
+    NOT_LOOKED_AT(
+            Area.STORAGE,
+            "Storage discovery failed, so patterns were not checked",
+            "Run `sfo cdp found` for the error",
+            Weight.WARNS),
+    REPLICA_FOREIGN(
+            Area.STORAGE,
+            "Another subvolume or dataset is at the volume's path",
+            "Mount or import the correct pool, or move the other one away",
+            Weight.BLOCKS),
+    REPLICAS_APART(
+            Area.STORAGE,
+            "The replicas are from different points in time",
+            "Use `--accept-loss`, then check applications that span volumes",
+            Weight.LOSSY),
+    VOLUME_UNCHECKED(
+            Area.STORAGE,
+            "A btrfs or ZFS volume could not be inspected",
+            "Check the pool and `sfo cdp show`",
+            Weight.WARNS),
+    ZFS_ACLS_OFF(
+            Area.STORAGE,
+            "The dataset neither stores nor enforces POSIX ACLs",
+            "Run `zfs set acltype=posixacl DATASET`",
+            Weight.WARNS),
+    ZFS_FEATURES(
+            Area.STORAGE,
+            "The pool has features that OpenZFS 2.1 lacks",
+            "Verify that every member supports them, then set the pool's `compatibility` property",
+            Weight.WARNS),
+    ACCOUNT_DIFFERS(
+            Area.HOST,
+            "A user or group named by a share has different IDs on the members",
+            "Run the `usermod` or `groupmod` command shown",
+            Weight.WARNS),
+    ACCOUNT_MISSING(
+            Area.HOST,
+            "A user or group named by a share is missing. Blocks for `force user` and `force group`",
+            "Run the `useradd` or `groupadd` command shown",
+            Weight.BLOCKS, Weight.WARNS),
+    ACCOUNTS_UNKNOWN(
+            Area.HOST,
+            "The account lookup failed",
+            "Check `getent passwd` and `getent group`",
+            Weight.WARNS),
+    ADAPTER_LACKS(
+            Area.HOST,
+            "A tool, privilege or kernel feature that the group needs is missing",
+            "Run the install command shown; see `sfo plugin list`",
+            Weight.BLOCKS, Weight.WARNS),
+    CERTIFICATE_EXPIRING(
+            Area.HOST,
+            "A certificate has expired or expires within 30 days",
+            "[Replace it](security.md#keys) and restart the agent",
+            Weight.WARNS),
+    CHECK_INCOMPLETE(
+            Area.HOST,
+            "A probe failed or a member did not answer in time",
+            "Retry, and read that member's log",
+            Weight.WARNS),
+    DISK_UNWRITABLE(
+            Area.HOST,
+            "The agent's data directory is full or read-only",
+            "Free space, or stop the agent and remount",
+            Weight.BLOCKS),
+    GATE_MISSING(
+            Area.HOST,
+            "The [address gate](network.md#the-gate) is not loaded",
+            "Run `systemctl restart sfo-gate@ADDRESS`",
+            Weight.WARNS),
+    GATEWAY_SILENT(
+            Area.HOST,
+            "The gateway does not answer on a member's NIC",
+            "Check the gateway, the switch port and the VLAN",
+            Weight.BLOCKS, Weight.WARNS),
+    MTU_DIFFERS(
+            Area.HOST,
+            "The members' NICs for a failover interface have different MTUs",
+            "Set the same MTU on every member",
+            Weight.WARNS),
+    NIC_MISSING(
+            Area.HOST,
+            "The NIC for a failover interface does not exist",
+            "Restore the device named by `sfo group show`",
+            Weight.BLOCKS),
+    NIC_UNUSABLE(
+            Area.HOST,
+            "The NIC is down, is a port of a bridge or bond, or is no longer spare",
+            "Bring it up, or name the bridge or bond with the command shown",
+            Weight.BLOCKS),
+    NFS_REMOUNT_NEEDED(
+            Area.HOST,
+            "An NFS export is on a snapshot-replicated volume, so its file handles go stale at a failover",
+            "Remount on the clients afterwards, or use [another volume type](shares.md#nfs)",
+            Weight.WARNS),
+    NOT_SERVED(
+            Area.HOST,
+            "A resource of the active group is not working",
+            "Servers and interfaces are restored automatically. Otherwise run `sfo resume`",
+            Weight.WARNS),
+    PATH_MTU(
+            Area.HOST,
+            "The storage network passes small packets and drops full-sized ones",
+            "Set the same MTU on both NICs and on every switch port between them",
+            Weight.WARNS),
+    RESOURCE_OFFLINE(
+            Area.HOST,
+            "A share or LUN is broken on the volume, or a resource was skipped",
+            "[Repair or remove it](runbook.md#a-share-or-lun-is-offline). After `--skip`, run `sfo resume`",
+            Weight.WARNS),
+    SHARE_EXPOSED(
+            Area.HOST,
+            "A share exposes the files of a more restricted share",
+            "Give each share its own `--path`, or the same restrictions",
+            Weight.WARNS),
+    STARTED_AT_BOOT(
+            Area.HOST,
+            "The operating system also starts one of the group's resources",
+            "Remove or disable the entry named",
+            Weight.BLOCKS),
+    TAKEN_HERE(
+            Area.HOST,
+            "The host itself uses the failover address or an LIO target name",
+            "Remove the conflicting address or target",
+            Weight.BLOCKS),
+    UPGRADE_NEEDED(
+            Area.HOST,
+            "A member runs an older release, which lacks a feature or requires tools that the group does not use",
+            "[Upgrade](upgrading.md) that member",
+            Weight.BLOCKS, Weight.WARNS),
+    AUTO_FAILED(
+            Area.AUTO_SERVICES,
+            "The last run failed",
+            "Read `sfo auto show`, correct the cause and use `sfo auto run`",
+            Weight.WARNS),
+    AUTO_NOT_RESUMED(
+            Area.AUTO_SERVICES,
+            "The service's history could not be read",
+            "Read `sfo history`, correct the cause, then disable and enable the service",
+            Weight.WARNS),
+    AUTO_SUSPENDED(
+            Area.AUTO_SERVICES,
+            "The destination appliance is unreachable, or the time zone is unknown",
+            "Start that appliance. For a time zone, update the JDK or recreate the service",
+            Weight.WARNS),
+    NO_BACKUP(
+            Area.BACKUPS,
+            "There is no usable backup of the active appliance here",
+            "Run `sfo backup verify` here and `sfo backup now` on that appliance",
+            Weight.BLOCKS),
+    BACKUP_BAD(
+            Area.BACKUPS,
+            "The newest backup is invalid, so an older one is used",
+            "Run `sfo backup now` on its source",
+            Weight.WARNS),
+    BACKUP_LACKS_GROUP(
+            Area.BACKUPS,
+            "The newest valid backup does not contain the group",
+            "Check the owner with `sfo status`, and run `sfo backup now` there",
+            Weight.BLOCKS),
+    BACKUP_MISSING(
+            Area.BACKUPS,
+            "No backup was received, or none is valid",
+            "Run `sfo backup now` on its source",
+            Weight.BLOCKS),
+    BACKUP_OLD(
+            Area.BACKUPS,
+            "The newest backup is older than three `backups.every` intervals",
+            "Run `sfo backup now` on its source",
+            Weight.WARNS),
+    BACKUP_OLD_LINEAGE(
+            Area.BACKUPS,
+            "The source lost its backups, and only one from before the loss contains the group",
+            "Run `sfo backup now` on its source",
+            Weight.WARNS);
+
+    /** A section of the manual's page. */
+    public enum Area {
+        LIVENESS("Liveness and fencing"),
+        OWNERSHIP("Ownership and quorum"),
+        STORAGE("Storage"),
+        HOST("Host and servers"),
+        AUTO_SERVICES("Auto-services"),
+        BACKUPS("Config backups");
+
+        private final String title;
+
+        Area(String title) {
+            this.title = title;
+        }
+
+        public String title() {
+            return title;
+        }
+    }
+
+    private final Area area;
+    private final String cause;
+    private final String remedy;
+    private final Weight strongest;
+    private final Weight weakest;
+
+    ReasonCode(Area area, String cause, String remedy, Weight weight) {
+        this(area, cause, remedy, weight, weight);
+    }
+
+    ReasonCode(Area area, String cause, String remedy, Weight strongest, Weight weakest) {
+        this.area = area;
+        this.cause = cause;
+        this.remedy = remedy;
+        this.strongest = strongest;
+        this.weakest = weakest;
+    }
+
+    /** The code as it is printed and sent, with dashes. */
+    public String code() {
+        return name().replace('_', '-');
+    }
+
+    public Area area() {
+        return area;
+    }
+
+    /** The weights with which the code is reported, strongest first. */
+    public List<Weight> weights() {
+        return strongest == weakest ? List.of(strongest) : List.of(strongest, weakest);
+    }
+
+    public String cause() {
+        return cause;
+    }
+
+    public String remedy() {
+        return remedy;
+    }
+}
