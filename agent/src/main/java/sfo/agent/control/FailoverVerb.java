@@ -18,18 +18,19 @@ import sfo.protocol.model.Mac;
 import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.Names;
 
+/** The {@code sfo failover} subcommand. */
 @Command(
         name = "failover",
         description = {
-            "Take over a group from an appliance that has failed. Type it on the survivor.",
-            "Proves by its own probes that the other one is dead: one sign of life refuses. Then takes over volumes,"
-                    + " shares, address and MAC, as one transaction: done, or undone with this host as before.",
-            "Where the settings name a fence device for the failed one, that is switched off first, and has to be found off."
+            "Take over a group from a failed appliance. Run this on the standby.",
+            "Probes the failed appliance first, and is refused if it responds. Then takes over the volumes, shares,"
+                    + " IP addresses and MAC as one transaction: if a step fails, all steps are rolled back.",
+            "If a fence device is configured for the failed appliance, it is powered off first and must be confirmed off."
         },
         footer = {
             "",
-            "Asks nothing: what could be lost has to be accepted in the words (--accept-loss), what could not be"
-                    + " proved too (--override, which is confirmed on a terminal unless -y is given).",
+            "Possible data loss requires --accept-loss. A failure that cannot be confirmed requires --override."
+                    + " On a terminal, --override and --fence ask for confirmation unless -y is given.",
             "",
             "Examples:",
             "  sfo failover g1",
@@ -41,7 +42,7 @@ final class FailoverVerb extends FailoverVerbs.OnGroup {
     @Option(
             names = "--from",
             paramLabel = "APPLIANCE",
-            description = "The failed appliance; by default the one that holds the group.")
+            description = "The failed appliance. Default: the group's active appliance.")
     @Nullable
     String from;
 
@@ -51,36 +52,35 @@ final class FailoverVerb extends FailoverVerbs.OnGroup {
             arity = "0..1",
             fallbackValue = "",
             description =
-                    "Serve with this MAC on the first failover interface instead of its own; auto: the one derived for it.")
+                    "Use this MAC on the first failover interface instead of the configured one. auto derives a MAC.")
     @Nullable
     String mac;
 
-    @Option(names = "--plan", paramLabel = "HASH", description = "Only if the plan has this hash.")
+    @Option(names = "--plan", paramLabel = "HASH", description = "Proceed only if the plan has this hash.")
     @Nullable
     String plan;
 
     @Option(
             names = "--override",
             paramLabel = "TEXT",
-            description = "Go on although death is not proved, not even by its fence device, or without a majority; the"
-                    + " written reason is kept,"
-                    + " and shown until sfo resolve."
-                    + " If the other one lives, data may be served twice.")
+            description = "Proceed without proof that the appliance is down, even from its fence device, or without a majority."
+                    + " TEXT is recorded and shown until you run sfo resolve."
+                    + " If the appliance is still running, this can cause split brain.")
     @Nullable
     String override;
 
     @Option(
             names = "--fence",
-            description = "Switch the failed one off although it shows life; refused unless its device confirms that.")
+            description = "Fence the appliance even if it still responds. Refused unless the fence device confirms power-off.")
     boolean fence;
 
-    @Option(names = "--accept-loss", description = "Go on although a replica is or may be behind.")
+    @Option(names = "--accept-loss", description = "Proceed even if a replica is or may be out of date.")
     boolean acceptLoss;
 
-    @Option(names = "--dry-run", description = "Prove, validate and plan; touch nothing.")
+    @Option(names = "--dry-run", description = "Run the checks and show the plan without making changes.")
     boolean dryRun;
 
-    @Option(names = "--all", description = "Every group that another appliance holds, one after the other.")
+    @Option(names = "--all", description = "Fail over every group that is active on another appliance, one at a time.")
     boolean all;
 
     @Mixin
@@ -89,10 +89,10 @@ final class FailoverVerb extends FailoverVerbs.OnGroup {
     @Override
     Answer run() {
         if (all && group != null) {
-            throw new Session.Usage("GROUP \"" + group + "\" and --all: expected one of them");
+            throw new Session.Usage("GROUP \"" + group + "\" and --all: expected only one of them");
         }
         if (override != null && override.isBlank()) {
-            throw new Invalid("--override", override, "the reason in words; it is kept");
+            throw new Invalid("--override", override, "the reason in words, for the history");
         }
         if (plan != null && !plan.matches("[0-9a-f]{12}")) {
             throw new Invalid("--plan", plan, "the twelve hex digits that \"sfo plan\" shows");
@@ -119,7 +119,7 @@ final class FailoverVerb extends FailoverVerbs.OnGroup {
                 .toList();
         if (there.isEmpty()) {
             return Answer.refused(
-                    "No group is held by " + (from == null ? "another appliance" : from) + ". See: sfo status",
+                    "no group is active on " + (from == null ? "another appliance" : from) + "; run: sfo status",
                     List.of());
         }
         List<Answer> answers = new ArrayList<>();
@@ -140,7 +140,7 @@ final class FailoverVerb extends FailoverVerbs.OnGroup {
         return new Answer(worst, text.toString(), reasons, Optional.of(bodies));
     }
 
-    /** Of several outcomes the one to act on first. */
+    /** Ranks outcomes by urgency. */
     private static int severity(ExitCode exit) {
         return List.of(
                         ExitCode.DONE,
@@ -161,14 +161,14 @@ final class FailoverVerb extends FailoverVerbs.OnGroup {
                 && !session()
                         .confirmed(
                                 "If the other appliance still serves " + name
-                                        + ", data will be damaged. Is it off, or cut from its clients and disks?",
+                                        + ", data will be corrupted. Is it powered off, or disconnected from its clients and disks?",
                                 yes)) {
             return Session.unchanged();
         }
         if (fence
                 && !dryRun
                 && session().console.canAsk()
-                && !session().confirmed("The appliance that holds " + name + " is switched off. Go on?", yes)) {
+                && !session().confirmed("The active appliance of " + name + " will be powered off. Continue?", yes)) {
             return Session.unchanged();
         }
         Requests.Failover request = new Requests.Failover(
@@ -181,15 +181,27 @@ final class FailoverVerb extends FailoverVerbs.OnGroup {
                 dryRun,
                 fence,
                 skip.resolve(this, name));
-        return follow("failover", name, news -> operations().failover(request, operator(), news));
+        Answer answer = follow("failover", name, news -> operations().failover(request, operator(), news));
+        return json ? answer : withoutRepeatedReasons(answer);
+    }
+
+    /** The error lists the reasons for a refusal, so the report above it shows only the others. */
+    private static Answer withoutRepeatedReasons(Answer answer) {
+        if (!(answer.body().orElse("") instanceof Views.CheckView check)) {
+            return answer;
+        }
+        List<sfo.protocol.model.Reason> others = check.reasons().stream()
+                .filter(reason -> !answer.reasons().contains(reason))
+                .toList();
+        return answer.with(new Views.CheckView(check.group(), check.ready(), check.lossless(), others, check.dossier()));
     }
 
     private Mac given(String name, String typed) {
         if (typed.equals("none")) {
-            throw new Invalid("MAC", typed, "a MAC or auto; for none: sfo group set " + name + " -m none");
+            throw new Invalid("MAC", typed, "a MAC or auto; to use no failover MAC, run: sfo group set " + name + " -m none");
         }
         if (typed.isEmpty() && !session().console.canAsk()) {
-            throw new Session.Usage("-m lacks its value: expected a MAC or auto");
+            throw new Session.Usage("-m requires a value: expected a MAC or auto");
         }
         GroupDefinition definition = known(name);
         FailoverInterface first = definition.interfaces().get(0);
@@ -198,7 +210,7 @@ final class FailoverVerb extends FailoverVerbs.OnGroup {
         Mac chosen = choice.mac().orElseThrow(() -> new Invalid("MAC", text, "a MAC or auto"));
         for (FailoverInterface slot : definition.interfaces()) {
             if (!slot.slot().equals(first.slot()) && slot.mac().mac().equals(Optional.of(chosen))) {
-                throw new Invalid("MAC", text, "another one than that of " + slot.slot());
+                throw new Invalid("MAC", text, "a MAC different from that of " + slot.slot());
             }
         }
         return chosen;

@@ -12,7 +12,7 @@ import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
 
-/** Failing over, back, and what is looked at before. */
+/** The subcommands that accompany a failover: check, plan, undo, resume and resolve. */
 final class FailoverVerbs {
     private FailoverVerbs() {}
 
@@ -22,7 +22,7 @@ final class FailoverVerbs {
                 names = "--skip",
                 paramLabel = "RESOURCE",
                 description =
-                        "Leave this offline and serve the rest: NAME, smb:NAME, nfs:NAME, target:NAME, lun:TARGET/NUMBER or service:NAME. Repeatable.")
+                        "Leave this resource offline and serve the rest: NAME, smb:NAME, nfs:NAME, target:NAME, lun:TARGET/NUMBER or service:NAME. Repeatable.")
         List<String> typed = new ArrayList<>();
 
         List<String> resolve(Verb verb, String group) {
@@ -37,15 +37,23 @@ final class FailoverVerbs {
 
         @Override
         String render(Object body) {
-            return Render.any(body, session().now(), session().console.width());
+            int width = session().console.width();
+            return body instanceof Views.PlanView plan
+                    ? Sagas.plan(plan, undoes(), verbose, width)
+                    : Render.any(body, session().now(), width);
+        }
+
+        /** Whether a plan in the answer lists steps to revert. */
+        boolean undoes() {
+            return false;
         }
     }
 
     @Command(
             name = "check",
             description = {
-                "Every reason why a failover would be refused, or would lose something, now.",
-                "Touches nothing. Exit code 0 only if a failover would go ahead without loss."
+                "Check whether a failover would be refused or lose data now, and list what passed.",
+                "Makes no changes. Exits with 0 only if a failover would proceed without unexpected data loss."
             },
             footer = {"", "Example: sfo check g1"})
     static final class Check extends OnGroup {
@@ -63,36 +71,46 @@ final class FailoverVerbs {
     @Command(
             name = "plan",
             description = {
-                "The steps that a failover here would take, in their order, with the plan's hash.",
-                "Touches nothing. \"sfo failover GROUP --plan HASH\" then does exactly this, or is refused."
+                "Show the steps of a failover to this appliance, and the plan's hash. -v adds the step ids.",
+                "Makes no changes. \"sfo failover GROUP --plan HASH\" runs exactly this plan or is refused."
             },
             footer = {"", "Examples:", "  sfo plan g1", "  sfo plan g1 --undo"})
     static final class PlanVerb extends OnGroup {
-        @Option(names = "--undo", description = "The steps of an undo instead.")
+        @Option(names = "--undo", description = "Show the steps of an undo instead.")
         boolean undo;
 
         @Override
         Answer run() {
             return session().await(operations().plan(group(group), undo));
         }
+
+        @Override
+        boolean undoes() {
+            return undo;
+        }
     }
 
     @Command(
             name = "undo",
             description = {
-                "Hand a group back to the appliance that it was taken over from. Type it on the same survivor.",
-                "Needs that appliance back and standing by, and its replica in step. Ends done, or with this appliance"
-                        + " serving as before."
+                "Fail a group back to the appliance it was taken over from. Run this on the appliance that took over.",
+                "The other appliance must be a standby again, with an up-to-date replica. If the undo fails, this"
+                        + " appliance serves the group again."
             },
             footer = {"", "Examples:", "  sfo plan g1 --undo", "  sfo undo g1"})
     static final class Undo extends OnGroup {
         @Option(
                 names = "--accept-loss",
-                description = "Go on although it holds writes that never came here; its version is kept aside.")
+                description = "Proceed even if the other appliance has writes that were never replicated. They are kept as a split-brain copy.")
         boolean acceptLoss;
 
-        @Option(names = "--dry-run", description = "Check and plan; touch nothing.")
+        @Option(names = "--dry-run", description = "Run the checks and show the plan without making changes.")
         boolean dryRun;
+
+        @Override
+        boolean undoes() {
+            return true;
+        }
 
         @Override
         Answer run() {
@@ -107,9 +125,9 @@ final class FailoverVerbs {
     @Command(
             name = "resume",
             description = {
-                "Serve a group here again, when this appliance holds it and stands by alone after a boot.",
-                "Members that answer are asked first. Type it only if none that is silent serves it.",
-                "Where status says NOT-SERVED, what is served here is taken down and served again: a short pause."
+                "Serve a group again on its active appliance, when no other member can confirm the claim after a reboot.",
+                "Reachable members are asked first. Run this only if no unreachable member serves the group.",
+                "If the status reports NOT-SERVED, this restarts the group's resources, which interrupts clients briefly."
             },
             footer = {"", "Example: sfo resume g1 --reason \"b is off for repair\""})
     static final class Resume extends OnGroup {
@@ -127,10 +145,10 @@ final class FailoverVerbs {
     @Command(
             name = "resolve",
             description = {
-                "Look again at what needed attention; if it is mended, the group goes on.",
-                "What is still open is listed, each with the command that mends it.",
-                "A member that abstains, because its journal was lost or repaired, votes again.",
-                "An override that is acknowledged is shown no more."
+                "Recheck a group that needs attention, and return it to normal operation if the problems are fixed.",
+                "Lists each remaining problem with the command that fixes it.",
+                "Lets a member vote again after its journal was lost or repaired.",
+                "Acknowledges an override, which clears its warning."
             },
             footer = {"", "Example: sfo resolve g1 --reason \"unmounted by hand\""})
     static final class Resolve extends OnGroup {

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import sfo.protocol.control.Progress;
 
-/** The steps of an operation while it is under way: redrawn on a terminal, elsewhere a line when one has ended. */
+/** Shows the steps of a running operation: redrawn in place on a terminal, otherwise one line for each finished step. */
 final class LiveSteps {
     private final Console console;
     private final boolean json;
@@ -25,7 +25,7 @@ final class LiveSteps {
         fresh.add(news);
     }
 
-    /** Shows what came since the last call. */
+    /** Shows the progress since the last call. */
     void draw() {
         if (json) {
             if (verbose) {

@@ -13,8 +13,10 @@ import sfo.protocol.control.Views;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
 
-/** Those that only look. */
+/** The read-only subcommands: status, watch, members, history, checkpoint and plugin. */
 final class LookVerbs {
+    private static final long BACKUP_LIST_MILLIS = 500;
+
     private LookVerbs() {}
 
     abstract static class Look extends Verb {
@@ -49,16 +51,36 @@ final class LookVerbs {
             return new Views.StatusView(
                     status.appliance(), status.version(), status.bootIdentity(), status.members(), chosen);
         }
+
+        final String page(Views.StatusView status) {
+            return new StatusPage(status, backups(), verbose, session().now())
+                    .text(session().console.width());
+        }
+
+        /** Empty if the backups cannot be listed promptly: a slow disk must not delay the status. */
+        private Optional<List<Views.BackupView>> backups() {
+            CompletableFuture<Optional<Object>> listed = CompletableFuture.completedFuture(operations())
+                    .thenCompose(Operations::backups)
+                    .thenApply(Answer::body)
+                    .exceptionally(e -> Optional.empty())
+                    .completeOnTimeout(Optional.empty(), BACKUP_LIST_MILLIS, TimeUnit.MILLISECONDS);
+            return session()
+                    .await(listed)
+                    .map(body -> ((List<?>) body)
+                            .stream().map(Views.BackupView.class::cast).toList());
+        }
     }
 
     @Command(
             name = "status",
             description = {
-                "How things are: members, and for each group its state, holder, mirrors, backups' age and what is wrong."
+                "Show the members and, for each group, the active appliance, replicas, config backups, failover readiness"
+                        + " and resources.",
+                "-v adds claims, MAC addresses and the agents' addresses."
             },
             footer = {"", "Examples:", "  sfo status", "  sfo status g1 --json", "  sfo status -v"})
     static final class Status extends Look {
-        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Only this group.")
+        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Show only this group.")
         @Nullable
         String group;
 
@@ -69,21 +91,16 @@ final class LookVerbs {
 
         @Override
         String render(Object body) {
-            Views.StatusView status = (Views.StatusView) body;
-            int width = session().console.width();
-            return Render.status(status, session().now(), width)
-                    + (verbose
-                            ? "\n" + Tables.members(status.members(), session().now(), width)
-                            : "");
+            return page((Views.StatusView) body);
         }
     }
 
     @Command(
             name = "watch",
-            description = "The status, drawn again every second until Ctrl-C.",
+            description = "Show the status and refresh it every second until Ctrl-C.",
             footer = {"", "Example: sfo watch g1"})
     static final class Watch extends Look {
-        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Only this group.")
+        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Show only this group.")
         @Nullable
         String group;
 
@@ -95,8 +112,7 @@ final class LookVerbs {
                 if (json) {
                     session().json(status);
                 } else {
-                    draw(Render.status(
-                            status, session().now(), session().console.width()));
+                    draw(page(status));
                 }
                 session().await(new CompletableFuture<Void>().completeOnTimeout(null, 1, TimeUnit.SECONDS));
             }
@@ -114,21 +130,28 @@ final class LookVerbs {
 
     @Command(
             name = "members",
-            description = "The appliances, as this one sees them. Unreachable is an observation; it decides nothing.",
+            description = "List the appliances as seen from this one. An unreachable member never triggers a failover.",
             footer = {"", "Example: sfo members"})
     static final class Members extends Look {
         @Override
         Answer run() {
             return Answer.done("", status(null).members());
         }
+
+        @Override
+        String render(Object body) {
+            List<Views.MemberView> members =
+                    ((List<?>) body).stream().map(Views.MemberView.class::cast).toList();
+            return Tables.members(members, verbose, session().now(), session().console.width());
+        }
     }
 
     @Command(
             name = "history",
-            description = "What was done, by whom, why, and how it ended; newest first. -v shows steps and evidence.",
+            description = "List past operations, newest first, with user, reason and outcome. -v adds steps and evidence.",
             footer = {"", "Examples:", "  sfo history", "  sfo history g1 -v"})
     static final class History extends Look {
-        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Only this group.")
+        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Show only this group.")
         @Nullable
         String group;
 
@@ -146,15 +169,15 @@ final class LookVerbs {
 
     @Command(
             name = "checkpoint",
-            description = "What was true before a failover touched it.",
+            description = "Inspect the host state that was recorded before a failover.",
             subcommands = CheckpointShow.class)
     static final class Checkpoint extends Menu {}
 
     @Command(
             name = "show",
             description = {
-                "The checkpoint of a group's last failover: for each step, what was true before it.",
-                "This is what a rollback or an undo puts back."
+                "Show the checkpoint of a group's last failover: the state of the host before each step.",
+                "A rollback or an undo restores this state."
             },
             footer = {"", "Example: sfo checkpoint show g1"})
     static final class CheckpointShow extends Look {
@@ -168,15 +191,15 @@ final class LookVerbs {
         }
     }
 
-    @Command(name = "plugin", description = "The adapters, one for each kind of thing.", subcommands = PluginList.class)
+    @Command(name = "plugin", description = "Inspect the plugins that manage each kind of resource.", subcommands = PluginList.class)
     static final class Plugin extends Menu {}
 
     @Command(
             name = "list",
-            description = "Every adapter, the version found on this host, and what it lacks, with how to get it.",
+            description = "List the plugins, their installed versions and any missing prerequisites.",
             footer = {"", "Example: sfo plugin list"})
     static final class PluginList extends Look {
-        @Option(names = "--usable", description = "Only those that lack nothing here.")
+        @Option(names = "--usable", description = "List only plugins that are usable on this appliance.")
         boolean usable;
 
         @Override

@@ -3,13 +3,17 @@ package sfo.agent.control;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Volume;
 
-/** Mirrored volumes as text. */
+/** Renders volumes and the state of their replicas. */
 final class MirrorTable {
-    /** A volume with what each side says of it. */
+    /** The address and name of a mirror's export, which contains the claim and the link. */
+    private static final Pattern EXPORT = Pattern.compile("(\\S+:\\d+ )?[^\\s/]+/[^\\s/]+/\\d+-[^\\s/]+/[^\\s/]+/[^\\s;,:]+");
+
+    /** A volume with the known states of its replicas. */
     record Row(String group, Volume volume, List<MirrorState> states) {
         String name() {
             return group + "/" + volume.name();
@@ -38,7 +42,7 @@ final class MirrorTable {
         if (rows.isEmpty()) {
             return "";
         }
-        Table table = new Table("").row("VOLUME", "SIZE", "FS", "MODE", "ON LOSS", "STATE");
+        Table table = new Table("").row("VOLUME", "SIZE", "FS", "MODE", "LINK LOSS", "STATE");
         for (Object one : rows) {
             Row row = (Row) one;
             Volume volume = row.volume();
@@ -53,7 +57,7 @@ final class MirrorTable {
                             : String.join(
                                     "\n",
                                     row.states().stream()
-                                            .map(s -> state(s, now))
+                                            .map(s -> state(s, verbose, now))
                                             .toList()));
         }
         String text = table.text(width);
@@ -73,28 +77,45 @@ final class MirrorTable {
     }
 
     /** {@code primary, replicating for 12m}. */
-    static String state(MirrorState state, Instant now) {
-        StringBuilder text = new StringBuilder(lower(state.role())).append(", ").append(lower(state.sync()));
+    static String state(MirrorState state, boolean verbose, Instant now) {
+        String sync = switch (state.sync()) {
+            case REPLICATING -> "replicating";
+            case SYNCING -> "resyncing";
+            case SOLO -> "standalone";
+            case BLOCKED -> "writes blocked";
+            case INCONSISTENT -> "inconsistent";
+            case LOST -> "disconnected";
+            case OUTDATED -> "outdated";
+            case CLEAN -> "stopped cleanly";
+            case FAILED -> "failed";
+            case NEW -> "never synchronized";
+        };
+        StringBuilder text = new StringBuilder(lower(state.role())).append(", ").append(sync);
         state.since().ifPresent(since -> text.append(" for ").append(Render.age(since, now)));
         if (state.bytesBehind() > 0) {
             text.append(", ").append(size(state.bytesBehind())).append(" behind");
         }
-        if (!state.detail().isEmpty()) {
-            text.append(" (").append(state.detail()).append(')');
-        }
-        return text.toString();
+        return text + detail(state, verbose);
+    }
+
+    /** The detail in parentheses, if there is one. Export names appear only if {@code verbose}. */
+    static String detail(MirrorState state, boolean verbose) {
+        String detail = verbose
+                ? state.detail()
+                : EXPORT.matcher(state.detail()).replaceAll("").replaceFirst("^[;,: ]+", "").strip();
+        return detail.isEmpty() ? "" : " (" + detail + ")";
     }
 
     private static String lower(Enum<?> value) {
         return value.name().toLowerCase(Locale.ROOT);
     }
 
-    /** One that is replicated by snapshots has none of its own. */
+    /** A volume that is replicated by snapshots has no size of its own. */
     static String size(Volume volume) {
-        return volume.bySnapshots() ? "as its pool" : size(volume.bytes());
+        return volume.bySnapshots() ? "pool-sized" : size(volume.bytes());
     }
 
-    /** Of 1024: {@code 100G}, {@code 1.5T}. */
+    /** In powers of 1024: {@code 100G}, {@code 1.5T}. */
     static String size(long bytes) {
         String units = "BKMGTPE";
         int unit = 0;

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Progress;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.Cidr;
@@ -24,15 +25,12 @@ import sfo.protocol.model.Nic;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Terms;
 
-/** What operators are shown, as text: pure functions of a view, the time and the terminal's width. */
+/** Renders views as text. Every method is a pure function of the view, the time and the terminal's width. */
 final class Render {
     private Render() {}
 
-    /** Any body of an answer that has a form of its own; nothing for others, whose text says it all. */
+    /** Renders the body of an answer; empty if its type has no text form. */
     static String any(Object body, Instant now, int width) {
-        if (body instanceof Views.StatusView status) {
-            return status(status, now, width);
-        }
         if (body instanceof Views.GroupView group) {
             return groupFully(group, now, width);
         }
@@ -40,7 +38,7 @@ final class Render {
             return Sagas.check(check, width);
         }
         if (body instanceof Views.PlanView plan) {
-            return Sagas.plan(plan, width);
+            return Sagas.plan(plan, false, false, width);
         }
         if (body instanceof Views.SagaView saga) {
             return Sagas.outcome(saga, width);
@@ -64,7 +62,7 @@ final class Render {
         Object first = list.get(0);
         if (first instanceof Views.MemberView) {
             return Tables.members(
-                    list.stream().map(Views.MemberView.class::cast).toList(), now, width);
+                    list.stream().map(Views.MemberView.class::cast).toList(), false, now, width);
         }
         if (first instanceof Views.BackupView) {
             return Tables.backups(
@@ -79,98 +77,30 @@ final class Render {
         return text.toString();
     }
 
-    static String status(Views.StatusView status, Instant now, int width) {
-        StringBuilder text =
-                new StringBuilder("appliance " + status.appliance() + "   version " + status.version() + "   members:");
-        status.members()
-                .forEach(m -> text.append(' ')
-                        .append(m.appliance())
-                        .append(' ')
-                        .append(m.state())
-                        .append(m.witness() ? " (witness)" : "")
-                        .append(','));
-        text.setCharAt(text.length() - 1, '\n');
-        if (status.groups().isEmpty()) {
-            return text.append('\n')
-                    .append(noGroup(status.members()))
-                    .append('\n')
-                    .toString();
-        }
-        Table table = new Table("").row("GROUP", "STATE", "HOLDER", "HOME", "GEN", "ADDRESS, MAC");
-        for (Views.GroupView group : status.groups()) {
-            GroupDefinition definition = group.definition();
-            table.row(
-                    definition.name(),
-                    group.state().name(),
-                    holder(group),
-                    definition.home(),
-                    String.valueOf(group.claim().generation()),
-                    String.join(
-                            "\n",
-                            definition.interfaces().stream()
-                                    .map(i -> addresses(i) + "  " + mac(i.mac()))
-                                    .toList()));
-        }
-        text.append('\n').append(table.text(width));
-        status.groups()
-                .forEach(g -> text.append('\n')
-                        .append(g.definition().name())
-                        .append('\n')
-                        .append(group(g, now, width)));
-        return text.toString();
-    }
-
-    /** One that lost its journal knows no group before another one tells it: nobody should make it anew. */
-    private static String noGroup(List<Views.MemberView> members) {
-        String silent = members.stream()
-                .filter(m -> !m.self() && !m.state().equals("up"))
-                .map(Views.MemberView::appliance)
-                .collect(Collectors.joining(", "));
-        return silent.isEmpty()
-                ? "No group yet. Make one: sfo group create"
-                : "No group is known here, and nothing is served. Waiting for word of " + silent
-                        + ": a group known there is known here\nas soon as the agents hear one another. sfo members says who does.";
-    }
-
     private static String holder(Views.GroupView group) {
-        return group.claim().isNone() ? "-" : group.claim().appliance() + (group.servedHere() ? " (here)" : "");
+        return group.claim().isNone() ? "none" : group.claim().appliance() + (group.servedHere() ? " (this appliance)" : "");
     }
 
-    /** What is under way, waited for, mirrored, backed up and wrong. */
-    private static String group(Views.GroupView group, Instant now, int width) {
-        Table table = new Table("  ");
-        group.operation()
-                .ifPresent(saga -> table.row(
-                        "under way", saga.kind() + ", " + saga.state() + ", for " + age(saga.started(), now)));
-        if (!group.waiting().isEmpty()) {
-            table.row("waiting", group.waiting());
-        }
-        for (MirrorState mirror : group.mirrors()) {
-            table.row("mirror " + mirror.volume(), MirrorTable.state(mirror, now));
-        }
-        if (!group.backups().isEmpty()) {
-            table.row("backups", backupsShort(group.backups(), now));
-        }
-        return table.text(width) + reasons(group.reasons(), width);
-    }
-
-    private static String backupsShort(List<Views.BackupView> backups, Instant now) {
-        return String.join(
-                ", ",
-                backups.stream()
-                        .map(b -> b.appliance() + "'s on " + b.keptBy() + " " + age(b.made(), now) + " old"
-                                + (b.good() ? "" : " BAD"))
-                        .toList());
+    static String operation(Views.SagaView saga, Instant now) {
+        return saga.kind() + ", " + saga.state() + ", started " + age(saga.started(), now) + " ago";
     }
 
     static String groupFully(Views.GroupView view, Instant now, int width) {
-        GroupDefinition group = view.definition();
-        return "group " + group.name() + "   " + view.state() + "   holder " + holder(view) + "   generation "
-                + view.claim().generation() + "\n" + definition(group, width) + group(view, now, width);
+        Table table = new Table("  ")
+                .row("active", holder(view) + ", generation " + view.claim().generation());
+        definition(table, view.definition());
+        view.operation().ifPresent(saga -> table.row("operation", operation(saga, now)));
+        if (!view.waiting().isEmpty()) {
+            table.row("waiting", view.waiting());
+        }
+        for (MirrorState mirror : view.mirrors()) {
+            table.row("replica", mirror.volume() + ": " + MirrorTable.state(mirror, false, now));
+        }
+        return "Group " + view.definition().name() + ": " + view.state() + "\n" + table.text(width)
+                + reasons(view.reasons(), width);
     }
 
-    private static String definition(GroupDefinition group, int width) {
-        Table table = new Table("  ");
+    private static Table definition(Table table, GroupDefinition group) {
         table.row("members", String.join(", ", group.members()) + "; home " + group.home());
         for (FailoverInterface slot : group.interfaces()) {
             table.row(slot.slot(), addresses(slot) + "  " + mac(slot.mac()));
@@ -193,7 +123,7 @@ final class Render {
             table.row("witnesses", String.join(", ", group.witnesses()));
         }
         group.lease().ifPresent(lease -> table.row("lease", lease(lease)));
-        group.former().ifPresent(former -> table.row("before", former(former)));
+        group.former().ifPresent(former -> table.row("previously", former(former)));
         group.volumes().forEach(v -> table.row("volume", v.name() + ", " + MirrorTable.size(v)));
         group.domain()
                 .ifPresent(domain -> table.row(
@@ -202,7 +132,7 @@ final class Render {
                                 + String.join(", ", domain.nameServers())));
         if (!group.byKernel().isEmpty()) {
             table.row(
-                    "served by the kernel",
+                    "kernel servers",
                     group.byKernel().stream().map(KernelServer::word).collect(Collectors.joining(", ")));
         }
         if (!group.patterns().isEmpty()) {
@@ -222,20 +152,20 @@ final class Render {
                 .forEach(t -> table.row(
                         "target",
                         t.name() + ", " + t.iqn() + ", "
-                                + (t.luns().size() == 1 ? "1 disk" : t.luns().size() + " disks")));
+                                + (t.luns().size() == 1 ? "1 LUN" : t.luns().size() + " LUNs")));
         group.services()
                 .forEach(s -> table.row(
                         "auto-" + s.kind().name().toLowerCase(Locale.ROOT),
                         s.name() + " of " + s.volume() + ", " + s.schedule() + " " + s.zone()
                                 + (s.enabled() ? "" : ", disabled")));
-        return table.text(width);
+        return table;
     }
 
     private static String lease(Lease lease) {
         return lease.seconds() + " s";
     }
 
-    /** What still holds beside the new terms. */
+    /** The previous quorum settings, which also apply until a majority has the new ones. */
     private static String former(Terms former) {
         return (former.members().isEmpty() ? "" : "members " + String.join(", ", former.members()) + ", ")
                 + (former.home().isEmpty() ? "" : "home " + former.home() + ", ") + "witnesses "
@@ -244,17 +174,17 @@ final class Render {
     }
 
     static String summary(GroupDefinition group, int width) {
-        return "\ngroup " + group.name() + "\n" + definition(group, width) + "\n";
+        return "\nGroup " + group.name() + "\n" + definition(new Table("  "), group).text(width) + "\n";
     }
 
-    private static String addresses(FailoverInterface slot) {
+    static String addresses(FailoverInterface slot) {
         return String.join(", ", slot.addresses().stream().map(Cidr::toString).toList());
     }
 
-    private static String mac(MacChoice choice) {
+    static String mac(MacChoice choice) {
         return choice.mac()
                 .map(m -> m + (choice.kind() == MacChoice.Kind.AUTOMATIC ? " (auto)" : ""))
-                .orElse("MAC of each member");
+                .orElse("each member's own MAC");
     }
 
     private static String nics(Map<String, Nic> nics) {
@@ -264,18 +194,16 @@ final class Render {
         return String.join(", ", texts);
     }
 
-    /** Each with its code, and below it what to do. */
+    /** Each reason with its code and remedy. */
     static String reasons(List<Reason> reasons, int width) {
-        Table table = new Table("  ");
-        for (Reason reason : reasons) {
-            String mend = reason.mend().isEmpty() ? "" : "\n-> " + reason.mend();
-            table.row(reason.weight().name().toLowerCase(Locale.ROOT), reason.code(), reason.text() + mend);
-        }
-        return table.text(width);
+        return Findings.report(reasons, width);
     }
 
-    /** The sentence that an operation ends with, and why. */
+    /** The closing message of a command, with its reasons. */
     static String answer(Answer answer, int width) {
+        if (answer.exit() != ExitCode.DONE) {
+            return Findings.error(answer, width);
+        }
         String text = answer.text().isEmpty() ? "" : String.join("\n", Table.wrap(answer.text(), width, width)) + "\n";
         return text + reasons(answer.reasons(), width);
     }
@@ -294,7 +222,7 @@ final class Render {
                     millis,
                     step.title());
             line += step.detail().isEmpty() ? "" : " (" + step.detail().replace('\n', ' ') + ")";
-            // one line on the terminal for each, or redrawing would go astray
+            // Redrawing counts on one terminal line for each step.
             text.append(line.length() < width ? line : line.substring(0, width - 1))
                     .append('\n');
         }

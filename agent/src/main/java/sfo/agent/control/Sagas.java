@@ -4,52 +4,82 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import sfo.protocol.control.Views;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Step;
 
-/** Plans, evidence and what was done, as text. */
+/** Renders checks, plans, liveness reports, checkpoints and the history of operations. */
 final class Sagas {
     private Sagas() {}
 
+    /** The verdict is not included: it is the text of the answer. */
     static String check(Views.CheckView check, int width) {
-        String verdict = check.ready()
-                ? check.lossless() ? "ready: a failover would lose nothing" : "ready only with --accept-loss"
-                : "not ready: a failover would be refused";
-        return "group " + check.group() + "   " + verdict + "\n"
-                + Render.reasons(check.reasons(), width)
+        Table passed = new Table("  ");
+        check.passed().forEach(area -> passed.row("ok  ", area.area(), area.detail()));
+        return passed.text(width)
+                + Findings.report(check.reasons(), width)
                 + check.dossier().map(d -> dossier(d, width)).orElse("");
     }
 
-    static String plan(Views.PlanView view, int width) {
+    /** @param undo whether the plan lists the steps that an undo reverts */
+    static String plan(Views.PlanView view, boolean undo, boolean verbose, int width) {
         Plan plan = view.plan();
-        String what = plan.from().equals(plan.appliance())
-                ? plan.appliance() + " serves " + plan.group()
-                : plan.appliance() + " takes " + plan.group() + " over from " + plan.from();
-        Table table = new Table("").row("PHASE", "STEP", "WHAT", "AFTER");
-        for (Step step : plan.steps()) {
-            table.row(
-                    step.phase().name().toLowerCase(Locale.ROOT),
-                    step.id(),
-                    step.resource().title() + (step.essential() ? "" : " (reported only)"),
-                    String.join(" ", step.after()));
+        String what;
+        if (undo) {
+            what = plan.appliance() + " hands " + plan.group() + " back";
+        } else if (plan.from().equals(plan.appliance())) {
+            what = plan.appliance() + " starts " + plan.group();
+        } else {
+            what = plan.appliance() + " takes over " + plan.group() + " from " + plan.from();
         }
-        String first = view.fence()
-                .map(agent ->
-                        "before that " + plan.from() + " is switched off by " + agent + ", and has to be found off\n")
-                .orElse("");
-        return "plan " + view.hash() + "   " + what + "   about " + Render.millis(view.estimatedMillis()) + "\n" + first
-                + "\n"
-                + table.text(width);
+        String heading = "Plan " + view.hash() + ": " + what + " in about " + Render.millis(view.estimatedMillis())
+                + view.fence()
+                        .map(agent -> "\nFirst, " + plan.from() + " is fenced with " + agent
+                                + " and must be confirmed off.")
+                        .orElse("");
+        List<String> ids = plan.steps().stream().map(Step::id).toList();
+        Table table = undo
+                ? new Table("").row("#", "PHASE", "STEP TO UNDO")
+                : new Table("").row("#", "PHASE", "AFTER", "STEP");
+        for (Step step : plan.steps()) {
+            String number = String.valueOf(ids.indexOf(step.id()) + 1);
+            String phase = step.phase().name().toLowerCase(Locale.ROOT);
+            if (undo) {
+                table.row(number, phase, step.resource().action());
+            } else {
+                table.row(
+                        number,
+                        phase,
+                        ranges(step.after().stream().map(id -> ids.indexOf(id) + 1).sorted().toList()),
+                        step.resource().action() + (step.essential() ? "" : " (failure is not fatal)"));
+            }
+            table.note(verbose ? "id: " + step.id() : "");
+        }
+        return new Table("").row(heading).text(width) + "\n" + table.text(width);
+    }
+
+    /** Ascending numbers in the form {@code 1-3,7}. */
+    private static String ranges(List<Integer> numbers) {
+        return numbers.stream()
+                .filter(first -> !numbers.contains(first - 1))
+                .map(first -> {
+                    int last = first;
+                    while (numbers.contains(last + 1)) {
+                        last++;
+                    }
+                    return last == first ? String.valueOf(first) : first + "-" + last;
+                })
+                .collect(Collectors.joining(","));
     }
 
     static String dossier(Views.DossierView dossier, int width) {
         Table table = new Table("  ").row("CHANNEL", "FINDING", "EVIDENCE");
         dossier.evidence().forEach(e -> table.row(e.channel(), words(e.finding()), e.detail()));
-        return "evidence on " + dossier.appliance() + ": " + dossier.verdict() + "\n" + table.text(width);
+        return "Liveness report for " + dossier.appliance() + ": " + dossier.verdict() + "\n" + table.text(width);
     }
 
-    /** After the steps were shown live: the evidence if there is no step, and what is open. */
+    /** Follows the live steps: the liveness report if no step ran, and the unresolved items. */
     static String outcome(Views.SagaView saga, int width) {
         StringBuilder text = new StringBuilder();
         if (saga.steps().isEmpty()) {
@@ -60,7 +90,7 @@ final class Sagas {
 
     private static String open(List<String> items, int width) {
         Table table = new Table("  ");
-        items.forEach(item -> table.row("open", item));
+        items.forEach(item -> table.row("unresolved", item));
         return table.text(width);
     }
 
@@ -68,7 +98,7 @@ final class Sagas {
         if (sagas.isEmpty()) {
             return "";
         }
-        Table table = new Table("").row("STARTED", "GROUP", "WHAT", "STATE", "TOOK", "BY", "WHY");
+        Table table = new Table("").row("STARTED", "GROUP", "OPERATION", "STATE", "DURATION");
         StringBuilder details = new StringBuilder();
         for (Object one : sagas) {
             Views.SagaView saga = (Views.SagaView) one;
@@ -77,9 +107,8 @@ final class Sagas {
                     saga.group(),
                     saga.kind(),
                     saga.state(),
-                    Render.lasted(saga).map(Render::millis).orElse("-"),
-                    saga.operator(),
-                    saga.reason());
+                    Render.lasted(saga).map(Render::millis).orElse("-"));
+            table.note("by " + saga.operator() + (saga.reason().isEmpty() ? "" : ": " + saga.reason()));
             if (verbose) {
                 details.append('\n').append(detail(saga, width));
             }
@@ -103,16 +132,16 @@ final class Sagas {
     }
 
     static String checkpoint(Views.CheckpointView checkpoint, int width) {
-        Table table = new Table("").row("STEP", "WHAT WAS TRUE BEFORE");
+        Table table = new Table("").row("STEP", "PREVIOUS STATE");
         for (Map.Entry<String, Map<String, String>> step : new TreeMap<>(checkpoint.facts()).entrySet()) {
             table.row(step.getKey(), facts(step.getValue()));
         }
-        return "checkpoint of " + checkpoint.saga() + ", made " + checkpoint.made() + "\n\n" + table.text(width);
+        return "Checkpoint of " + checkpoint.saga() + ", taken " + checkpoint.made() + "\n\n" + table.text(width);
     }
 
     private static String facts(Map<String, String> facts) {
         return facts.isEmpty()
-                ? "nothing was there"
+                ? "not present"
                 : String.join(
                         "\n",
                         new TreeMap<>(facts)
@@ -122,6 +151,10 @@ final class Sagas {
     }
 
     private static String words(String finding) {
-        return finding.toLowerCase(Locale.ROOT).replace('_', ' ');
+        return switch (finding) {
+            case "SILENT" -> "no response";
+            case "PROVES_NOTHING" -> "inconclusive";
+            default -> finding.toLowerCase(Locale.ROOT);
+        };
     }
 }

@@ -2,55 +2,126 @@ package sfo.agent.control;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/** Text in columns. The last column is wrapped at the terminal's width; the others are as wide as they need. */
+/**
+ * Text in aligned columns. The last column is wrapped at the terminal's width. If the others leave too little room, their
+ * longest cells overflow as in {@code df}: the row continues on the next line, in the right column.
+ */
 final class Table {
     private static final int GAP = 2;
     private static final int LEAST = 24;
+    private static final int HANG = 4;
 
-    /** A command after "run:" counts as one word, so that it can be copied from a single line. */
-    private static final Pattern WORD = Pattern.compile("(?<=^| )((?:on \\S+, )?run: [^;)]*)?[^ ]*");
+    /** A suggested command counts as one word, so that it can be copied from a single line. */
+    private static final Pattern WORD = Pattern.compile(
+            "(?<=^| )((?:on \\S+, )?run: [^;)]*|(?:sfo|apt-get) [a-z][^;)]*?(?=[;)]|[.,] |$))?[^ ]*");
+
+    /** @param note shown below the cells, across all columns */
+    private record Row(List<String> cells, String note) {}
 
     private final String indent;
-    private final List<List<String>> rows = new ArrayList<>();
+    private final List<Row> rows = new ArrayList<>();
 
     Table(String indent) {
         this.indent = indent;
     }
 
     Table row(String... cells) {
-        rows.add(List.of(cells));
+        rows.add(new Row(List.of(cells), ""));
         return this;
     }
 
-    /** Every line ends with a line feed; no row, no text. */
+    /** Adds a line below the last row that does not affect the columns. */
+    Table note(String text) {
+        int last = rows.size() - 1;
+        rows.set(last, new Row(rows.get(last).cells(), text));
+        return this;
+    }
+
+    /** Every line ends with a line feed. A table without rows is the empty string. */
     String text(int width) {
-        int columns = rows.stream().mapToInt(List::size).max().orElse(0);
-        int[] widths = new int[columns];
-        for (List<String> row : rows) {
-            for (int i = 0; i + 1 < row.size(); i++) {
-                widths[i] = Math.max(widths[i], row.get(i).length());
+        int[] widths = widths(width);
+        List<String> lines = new ArrayList<>();
+        for (Row row : rows) {
+            lines.addAll(lines(row.cells(), widths, width));
+            if (!row.note().isEmpty()) {
+                int room = width - indent.length() - HANG;
+                wrap(row.note(), room, room).forEach(line -> lines.add(indent + " ".repeat(HANG) + line));
             }
         }
         StringBuilder text = new StringBuilder();
-        for (List<String> row : rows) {
-            StringBuilder line = new StringBuilder(indent);
-            for (int i = 0; i + 1 < row.size(); i++) {
-                line.append(row.get(i)).append(" ".repeat(widths[i] - row.get(i).length() + GAP));
-            }
-            String last = row.isEmpty() ? "" : row.get(row.size() - 1);
-            int room = width - line.length();
-            int hang = room < LEAST ? indent.length() + 4 : line.length();
-            String margin = "\n" + " ".repeat(hang);
-            String joined = String.join(margin, wrap(last, Math.max(LEAST, room), Math.max(LEAST, width - hang)));
-            text.append(line.append(joined).toString().stripTrailing()).append('\n');
-        }
+        lines.forEach(line -> text.append(line.stripTrailing()).append('\n'));
         return text.toString();
     }
 
-    /** Breaks at blanks; a word that is longer than a line stays whole, so that it can be copied. */
+    /** The widths of all columns but the last. The widest column is narrowed until the last one has room. */
+    private int[] widths(int width) {
+        int columns = rows.stream().mapToInt(row -> row.cells().size()).max().orElse(1);
+        int[] widths = new int[Math.max(0, columns - 1)];
+        int used = indent.length();
+        for (int i = 0; i < widths.length; i++) {
+            widths[i] = longestBelow(i, Integer.MAX_VALUE).orElse(0);
+            used += widths[i] + GAP;
+        }
+        int wanted = rows.stream()
+                .filter(row -> row.cells().size() > widths.length)
+                .flatMap(row -> row.cells().get(widths.length).lines())
+                .mapToInt(line -> Math.min(LEAST, line.length()))
+                .max()
+                .orElse(0);
+        while (used + wanted > width) {
+            int widest = -1;
+            for (int i = 0; i < widths.length; i++) {
+                if (longestBelow(i, widths[i]).isPresent() && (widest < 0 || widths[i] > widths[widest])) {
+                    widest = i;
+                }
+            }
+            // An overflowing short cell is harder to read than a narrow last column.
+            if (widest < 0 || (widths[widest] <= LEAST / 2 && used + Math.min(wanted, LEAST / 2) <= width)) {
+                break;
+            }
+            int narrower = longestBelow(widest, widths[widest]).orElseThrow();
+            used -= widths[widest] - narrower;
+            widths[widest] = narrower;
+        }
+        return widths;
+    }
+
+    private OptionalInt longestBelow(int column, int limit) {
+        return rows.stream()
+                .filter(row -> column + 1 < row.cells().size())
+                .mapToInt(row -> row.cells().get(column).length())
+                .filter(length -> length > 0 && length < limit)
+                .max();
+    }
+
+    private List<String> lines(List<String> cells, int[] widths, int width) {
+        List<String> lines = new ArrayList<>();
+        String line = "";
+        int start = indent.length();
+        for (int i = 0; i < cells.size(); i++) {
+            boolean first = true;
+            for (String part : wrap(cells.get(i), width - start, width - start)) {
+                int hang = indent.length() + HANG;
+                // A word that would cross the right edge moves to the left, if it fits there.
+                int at = start + part.length() > width && hang + part.length() <= width ? hang : start;
+                if (!line.isEmpty() && (!first || (!part.isEmpty() && line.length() + GAP > at))) {
+                    lines.add(line);
+                    line = "";
+                }
+                line = part.isEmpty() ? line : line + " ".repeat(at - line.length()) + part;
+                first = false;
+            }
+            start += i < widths.length ? widths[i] + GAP : 0;
+        }
+        lines.add(line);
+        return lines;
+    }
+
+    /** Breaks at spaces. A word or command that is longer than a line stays whole, so that it can be copied. */
     static List<String> wrap(String text, int first, int others) {
         List<String> lines = new ArrayList<>();
         for (String paragraph : text.split("\n", -1)) {

@@ -5,22 +5,22 @@ import java.util.List;
 import java.util.stream.Stream;
 import sfo.protocol.control.Views;
 
-/** Members, NICs, backups and adapters as tables. */
+/** Renders members, NICs, config backups and plugins as tables. */
 final class Tables {
     private Tables() {}
 
-    static String members(List<Views.MemberView> members, Instant now, int width) {
-        Table table = new Table("").row("MEMBER", "STATE", "LAST SEEN", "ADDRESS", "");
+    static String members(List<Views.MemberView> members, boolean verbose, Instant now, int width) {
+        Table table = new Table("").row("MEMBER", "STATE", "LAST SEEN", "ADDRESS", "ROLE");
         for (Views.MemberView member : members) {
             table.row(
                     member.appliance(),
                     member.state(),
                     member.self()
-                            ? "here"
+                            ? "(local)"
                             : member.lastSeen()
                                     .map(t -> Render.age(t, now) + " ago")
                                     .orElse("never"),
-                    member.address(),
+                    verbose ? member.address() : member.address().replaceFirst("^akka://[^@]*@", ""),
                     String.join(
                             ", ",
                             Stream.of(member.witness() ? "witness" : "", member.leader() ? "leader" : "")
@@ -31,13 +31,13 @@ final class Tables {
     }
 
     static String surveys(List<Views.SurveyView> surveys, int width) {
-        Table table = new Table("  ").row("MEMBER", "NIC", "CABLE", "MAC", "USE", "ADDRESSES");
+        Table table = new Table("  ").row("MEMBER", "NIC", "LINK", "MAC", "USE", "ADDRESSES");
         for (Views.SurveyView survey : surveys) {
             for (Views.NicView nic : survey.nics()) {
                 table.row(
                         survey.appliance(),
                         nic.device(),
-                        nic.carrier() ? "yes" : "no",
+                        nic.carrier() ? "up" : "down",
                         nic.mac(),
                         nic.use(),
                         String.join(" ", nic.addresses()));
@@ -47,7 +47,7 @@ final class Tables {
     }
 
     static String backups(List<Views.BackupView> backups, Instant now, int width) {
-        Table table = new Table("").row("OF", "NUMBER", "KEPT BY", "AGE", "SIZE", "SHA-256", "GOOD");
+        Table table = new Table("").row("APPLIANCE", "NUMBER", "STORED ON", "AGE", "SIZE", "SHA-256", "VALID");
         for (Views.BackupView backup : backups) {
             table.row(
                     backup.appliance(),
@@ -62,7 +62,7 @@ final class Tables {
     }
 
     static String plugins(List<Views.PluginView> plugins, int width) {
-        Table table = new Table("").row("ADAPTER", "FAMILY", "VERSION", "USABLE");
+        Table table = new Table("").row("PLUGIN", "FAMILY", "VERSION", "USABLE");
         for (Views.PluginView plugin : plugins) {
             table.row(
                     plugin.name(),

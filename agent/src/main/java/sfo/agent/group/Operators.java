@@ -13,7 +13,7 @@ import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
 import sfo.protocol.control.Views;
 
-/** Those who wait for a member of a group, by the name under which {@code rules} know their wish. */
+/** The requests that await an answer or progress from a group's actor, by request id. */
 final class Operators {
     private record Waiting(
             CompletableFuture<Answer> reply, Consumer<Progress> progress, Map<String, Views.StepView> shown) {}
@@ -27,7 +27,7 @@ final class Operators {
         return wish;
     }
 
-    /** For an error, or the empty word. */
+    /** Registers a request whose reply is an error message, or the empty string on success. */
     String asks(CompletableFuture<String> reply) {
         String wish = UUID.randomUUID().toString();
         errors.put(wish, reply);
@@ -54,15 +54,19 @@ final class Operators {
         }
     }
 
-    /** Each step's news, once. */
+    /** Reports each change of a step once. */
     void moved(String wish, String saga, SagaState state) {
         @Nullable Waiting who = wishes.get(wish);
         if (who == null) {
             return;
         }
+        // An undo continues the saga of its failover, whose steps still have the results of that time.
+        boolean inherited =
+                who.shown().isEmpty() && (state.undo().isPresent() || state.ended().isPresent());
         for (Views.StepView step : SagaViews.steps(state)) {
             boolean news = !step.equals(who.shown().put(step.id(), step));
-            if (news && !step.state().equals("waiting")) {
+            boolean old = inherited && !step.state().equals("undoing") && !step.state().equals("undone");
+            if (news && !old && !step.state().equals("waiting")) {
                 who.progress()
                         .accept(new Progress(
                                 saga, step.id(), step.title(), step.state(), step.millis(), step.detail()));

@@ -15,16 +15,27 @@ public final class CheckVerdict {
     /** @param active whether {@code self}, where the check ran, serves the group */
     public static Answer of(
             String group, String self, boolean active, List<Reason> reasons, Optional<Views.DossierView> liveness) {
+        return of(group, self, active, reasons, liveness, List.of());
+    }
+
+    /** @param passed see {@link PassedChecks} */
+    public static Answer of(
+            String group,
+            String self,
+            boolean active,
+            List<Reason> reasons,
+            Optional<Views.DossierView> liveness,
+            List<Views.PassedCheck> passed) {
         boolean ready = reasons.stream().noneMatch(r -> r.weight() == Weight.BLOCKS);
         boolean lossless = reasons.stream().noneMatch(r -> r.weight() == Weight.LOSSY);
         boolean asConfigured = reasons.stream()
                 .allMatch(r -> r.weight() != Weight.LOSSY || r.code().equals(ReadinessRules.BY_SNAPSHOTS));
         return new Answer(
                 ready && asConfigured ? ExitCode.DONE : ExitCode.REFUSED,
-                (active ? "as far as its holder " + self + " can tell, " : "") + "a failover of group "
-                        + group + " would be "
-                        + (ready && lossless ? "carried out" : ready ? "lossy" : "refused"),
+                (active ? "as far as the active appliance " + self + " can tell, " : "") + "a failover of group "
+                        + group + " would "
+                        + (ready && lossless ? "proceed" : ready ? "require --accept-loss" : "be refused"),
                 reasons,
-                Optional.of(new Views.CheckView(group, ready, lossless, reasons, liveness)));
+                Optional.of(new Views.CheckView(group, ready, lossless, reasons, liveness, passed)));
     }
 }

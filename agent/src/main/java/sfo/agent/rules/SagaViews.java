@@ -13,7 +13,7 @@ import sfo.protocol.events.SagaEvent.Outcome;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Step;
 
-/** How a saga is shown. */
+/** Derives the views of a saga, and the operator's answer, from its state. */
 public final class SagaViews {
     private SagaViews() {}
 
@@ -55,14 +55,21 @@ public final class SagaViews {
                 .map(step -> new Views.StepView(
                         step.id(),
                         step.phase(),
-                        step.resource().title(),
+                        title(state, step),
                         state.mark(step).word(),
                         state.millis().getOrDefault(step.id(), 0L),
                         state.notes().getOrDefault(step.id(), "")))
                 .toList();
     }
 
-    /** What was true before a saga touched anything. */
+    /** A failure to revert a step must not read like a failure of the step itself. */
+    private static String title(SagaState state, Step step) {
+        boolean revertFailed =
+                state.mark(step) == SagaState.Mark.FAILED && state.attempts().getOrDefault(step.id(), 0) > 0;
+        return (revertFailed ? "Undo: " : "") + step.resource().action();
+    }
+
+    /** The state of the host before the saga changed anything. */
     public static Answer checkpoint(SagaState state) {
         SagaEvent.Opened opened = state.opened().orElseThrow();
         Map<String, Map<String, String>> facts = new TreeMap<>();
@@ -71,7 +78,7 @@ public final class SagaViews {
                 "checkpoint of " + opened.saga(), new Views.CheckpointView(opened.saga(), opened.at(), facts));
     }
 
-    /** What the operator is answered; {@code back}: an undo did not come about, and it is served again. */
+    /** @param back whether an undo failed and this saga serves the group again */
     public static Answer answer(SagaState state, boolean back, long millis) {
         SagaEvent.Opened opened = state.opened().orElseThrow();
         SagaEvent.Ended ended = state.ended().orElseThrow();
@@ -82,7 +89,7 @@ public final class SagaViews {
             return new Answer(
                     ExitCode.NEEDS_ATTENTION,
                     "group " + group + " needs attention: " + String.join("; ", ended.openItems())
-                            + "; mend it, then: sfo resolve " + group,
+                            + "; fix the cause, then run: sfo resolve " + group,
                     List.of(),
                     Optional.of(view));
         } else if (ended.outcome() == Outcome.DONE) {
@@ -91,7 +98,7 @@ public final class SagaViews {
             return back
                     ? Answer.of(
                                     ExitCode.ROLLED_BACK,
-                                    "the undo did not come about"
+                                    "the undo failed"
                                             + (why.isEmpty() ? "" : " (" + why + ")") + "; "
                                             + self + " serves group " + group + " again")
                             .with(view)
@@ -100,12 +107,12 @@ public final class SagaViews {
             return Answer.done(
                     state.undo().get().to() + " serves group " + group + " again after " + millis + " ms", view);
         }
-        String undone = "rolled back, the host is as before: " + state.why();
+        String undone = "the operation failed and was rolled back: " + state.why();
         return back || state.lostWhileOpen(opened.boot())
                 ? Answer.of(
                                 ExitCode.NEEDS_ATTENTION,
-                                undone + "; clients may have written by then, so " + self + " holds group " + group
-                                        + ", and serves it once another member confirms that; if none is alive: sfo resume "
+                                undone + "; clients may already have written, so " + self + " remains the active appliance of group " + group
+                                        + " and serves it once another member confirms this; if no other member is running, run: sfo resume "
                                         + group)
                         .with(view)
                 : Answer.of(ExitCode.ROLLED_BACK, undone).with(view);

@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** A console in memory: with answers, somebody can be asked. */
+/** An in-memory console. It is interactive if it was given answers. */
 final class FakeConsole implements Console {
     final StringBuilder out = new StringBuilder();
     final StringBuilder err = new StringBuilder();

@@ -36,7 +36,7 @@ import sfo.protocol.model.ServiceRun;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 
-/** A pair, a and b, with group g1 held by a; seen from b. Keeps what it was asked for. */
+/** A fake agent on b, the standby of group g1, which is active on a. Records the requests that it receives. */
 final class FakeOperations implements Operations {
     static final Instant NOW = Instant.parse("2026-11-22T12:00:00Z");
     static final GroupDefinition G1 = group("g1");

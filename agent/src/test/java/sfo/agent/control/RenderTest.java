@@ -3,24 +3,27 @@ package sfo.agent.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Lease;
+import sfo.protocol.model.Reason;
 import sfo.protocol.model.Terms;
 import sfo.protocol.plan.Phase;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
-/** What operators see, to the letter. */
+/** The layout of text output. */
 class RenderTest {
     private static final Instant NOW = FakeOperations.NOW;
 
@@ -50,40 +53,21 @@ class RenderTest {
     }
 
     @Test
-    void status() throws Exception {
-        FakeOperations agent = new FakeOperations();
-        String text = Render.status(agent.status().toCompletableFuture().get(), NOW, 80);
-        assertThat(text).isEqualTo("""
-                appliance b   version 0.1.0   members: a unreachable, b up
-
-                GROUP  STATE     HOLDER  HOME  GEN  ADDRESS, MAC
-                g1     DEGRADED  a       a     3    10.77.0.100/24  02:77:00:00:01:00
-
-                g1
-                  mirror tank  secondary, lost for 12m
-                  backups      a's on b 4m old
-                  lossy  MIRROR-BEHIND  the replica of tank on b lost its primary 12 minutes
-                                        ago; what a wrote since is not here
-                                        -> sfo failover g1 --accept-loss, or bring a back
-                """);
-        assertThat(text.lines()).allSatisfy(line -> assertThat(line).hasSizeLessThanOrEqualTo(80));
-    }
-
-    @Test
-    void whoVotesAndWhatStillHolds() {
+    void witnessesAndPreviousQuorumSettings() {
         GroupDefinition changing = FakeOperations.G1
                 .on(new Terms(List.of(), Optional.of(new Lease(5))))
                 .towards(new Terms(List.of("w"), Optional.of(new Lease(10))));
         assertThat(Render.groupFully(FakeOperations.view(changing, "a"), NOW, 80))
                 .contains("""
-                  members    a, b; home a
+                  members     a, b; home a
                 """, """
-                  witnesses  w
-                  lease      10 s
-                  before     witnesses none, lease 5 s
+                  witnesses   w
+                  lease       10 s
+                  previously  witnesses none, lease 5 s
                 """);
         assertThat(Tables.members(
                         List.of(new Views.MemberView("w", "10.77.0.13:7800", "up", true, true, Optional.of(NOW), true)),
+                        false,
                         NOW,
                         80))
                 .contains("witness, leader");
@@ -93,40 +77,26 @@ class RenderTest {
     void oneGroup() {
         assertThat(Render.groupFully(FakeOperations.view(FakeOperations.G1, "a"), NOW, 80))
                 .startsWith("""
-                group g1   DEGRADED   holder a   generation 3
+                Group g1: DEGRADED
+                  active   a, generation 3
                   members  a, b; home a
                   fo0      10.77.0.100/24  02:77:00:00:01:00
                            on a=eth0, b=eth0
                            gateway 10.77.0.254
                   volume   tank, 100G
                   shares   docs (smb)
-                  target   vm, iqn.2024-07.internal.simple-failover:g1:vm, 1 disk
-                  mirror tank  secondary, lost for 12m
+                  target   vm, iqn.2024-07.internal.simple-failover:g1:vm, 1 LUN
+                  replica  tank: secondary, disconnected for 12m
                 """);
-    }
-
-    @Test
-    void withoutAGroupItSaysHowToMakeOne() {
-        assertThat(Render.status(new Views.StatusView("a", "0.1.0", "x", List.of(), List.of()), NOW, 80))
-                .contains("sfo group create");
-    }
-
-    @Test
-    void whoKnowsNoGroupAndIsCutOffIsNotToldToMakeOne() {
-        var self = new Views.MemberView("a", "10.0.0.1", "up", true, true, Optional.empty());
-        var silent = new Views.MemberView("b", "10.0.0.2", "absent", false, false, Optional.empty());
-        assertThat(Render.status(new Views.StatusView("a", "0.1.0", "x", List.of(self, silent), List.of()), NOW, 80))
-                .contains("Waiting for word of b")
-                .doesNotContain("sfo group create");
     }
 
     @Test
     void evidence() {
         assertThat(Sagas.dossier(dossier(), 80)).isEqualTo("""
-                evidence on a: DEAD
-                  CHANNEL   FINDING         EVIDENCE
-                  hello     silent          3 probes in 300 ms, gateway answered
-                  arp eth1  proves nothing  no carrier
+                Liveness report for a: DEAD
+                  CHANNEL   FINDING       EVIDENCE
+                  hello     no response   3 probes in 300 ms, gateway answered
+                  arp eth1  inconclusive  no carrier
                 """);
     }
 
@@ -145,29 +115,32 @@ class RenderTest {
                                 List.of("network.host"),
                                 5000,
                                 false)));
-        assertThat(Sagas.plan(new Views.PlanView(plan, "3f9a0c12d4e5", 1250), 80))
-                .isEqualTo("""
-                plan 3f9a0c12d4e5   b takes g1 over from a   about 1.25 s
+        Views.PlanView view = new Views.PlanView(plan, "3f9a0c12d4e5", 1250);
+        assertThat(Sagas.plan(view, false, false, 80)).isEqualTo("""
+                Plan 3f9a0c12d4e5: b takes over g1 from a in about 1.25 s
 
-                PHASE    STEP          WHAT                           AFTER
-                network  network.host  group host g1
-                servers  servers.x     group host g1 (reported only)  network.host
+                #  PHASE    AFTER  STEP
+                1  network         Create network namespace for g1
+                2  servers  1      Create network namespace for g1 (failure is not fatal)
                 """);
+        assertThat(Sagas.plan(view, false, true, 80)).contains("id: servers.x");
+        assertThat(Sagas.plan(view, true, false, 80)).contains("b hands g1 back", "STEP TO UNDO");
     }
 
     @Test
     void history() {
-        assertThat(Sagas.history(List.of(saga()), true, 100)).isEqualTo("""
-                STARTED               GROUP  WHAT      STATE  TOOK    BY                  WHY
-                2026-11-22T11:59:00Z  g1     failover  done   1.23 s  root (sudo by ann)  power supply of a
+        assertThat(Sagas.history(List.of(saga()), true, 80)).isEqualTo("""
+                STARTED               GROUP  OPERATION  STATE  DURATION
+                2026-11-22T11:59:00Z  g1     failover   done   1.23 s
+                    by root (sudo by ann): power supply of a
 
                 failover of g1, generation 4, saga-g1-4
-                evidence on a: DEAD
-                  CHANNEL   FINDING         EVIDENCE
-                  hello     silent          3 probes in 300 ms, gateway answered
-                  arp eth1  proves nothing  no carrier
+                Liveness report for a: DEAD
+                  CHANNEL   FINDING       EVIDENCE
+                  hello     no response   3 probes in 300 ms, gateway answered
+                  arp eth1  inconclusive  no carrier
                   storage  done  212 ms  volume tank
-                  open  mount /srv/x is busy: sfo resolve g1
+                  unresolved  mount /srv/x is busy: sfo resolve g1
                 """);
     }
 
@@ -180,10 +153,10 @@ class RenderTest {
                                 Map.of("network.fo0", Map.of(), "storage.tank", Map.of("role", "secondary", "a", "1"))),
                         80))
                 .isEqualTo("""
-                checkpoint of saga-g1-4, made 2026-11-22T12:00:00Z
+                Checkpoint of saga-g1-4, taken 2026-11-22T12:00:00Z
 
-                STEP          WHAT WAS TRUE BEFORE
-                network.fo0   nothing was there
+                STEP          PREVIOUS STATE
+                network.fo0   not present
                 storage.tank  a=1
                               role=secondary
                 """);
@@ -218,6 +191,96 @@ class RenderTest {
     void wordsLongerThanALineStayWhole() {
         String command = "x".repeat(100);
         assertThat(new Table("").row("a", "type " + command).text(40).lines()).anyMatch(l -> l.contains(command));
+    }
+
+    @Test
+    void anErrorHasASummaryEvidenceAndAHint() {
+        Reason alive = new Reason("PEER-ALIVE", Reason.Weight.BLOCKS, "a answered a ping", "run: sfo move g1 --to b");
+        assertThat(Render.answer(Answer.refused("cannot fail over g1", List.of(alive)), 80))
+                .isEqualTo("""
+                error: cannot fail over g1
+                  PEER-ALIVE: a answered a ping
+                hint: run: sfo move g1 --to b
+                """);
+    }
+
+    @Test
+    void noSuggestedCommandIsWrapped() {
+        String sfo = "sfo cdp create g1/later --btrfs /srv/pool/later --size 100G";
+        String shell = "ip addr del 10.77.0.100/24 dev a-long-name label \"one, two: three\"";
+        Reason reason = new Reason("X", Reason.Weight.WARNS, "try " + sfo + "; or wait", "to free it: " + shell);
+        assertThat(Render.reasons(List.of(reason), 40)).contains(sfo, shell);
+        assertThat(Render.answer(Answer.refused("failed; run: " + sfo, List.of(reason)), 40))
+                .contains("run: " + sfo, shell);
+    }
+
+    @Test
+    void checkListsWhatPassedAboveWhatDidNot() {
+        Views.CheckView check = new Views.CheckView(
+                "g1",
+                false,
+                true,
+                List.of(new Reason("NO-BACKUP", Reason.Weight.BLOCKS, "b has no backup of a", "run: sfo backup now")),
+                Optional.empty(),
+                List.of(
+                        new Views.PassedCheck("replicas", "up to date: tank"),
+                        new Views.PassedCheck("tools", "installed on b")));
+        assertThat(Sagas.check(check.besides(List.of()), 80)).isEqualTo("""
+                  ok    replicas  up to date: tank
+                  ok    tools     installed on b
+                  FAIL  NO-BACKUP: b has no backup of a
+                        hint: run: sfo backup now
+                """);
+    }
+
+    @Test
+    void aLongCellOverflowsAndTheRowContinuesInItsColumn() {
+        assertThat(new Table("")
+                        .row("NAME", "SIZE", "STATE")
+                        .row("tank", "1G", "primary, replicating for 12m")
+                        .row("a-volume-with-a-very-long-name", "100G", "unknown")
+                        .text(40))
+                .isEqualTo("""
+                NAME  SIZE  STATE
+                tank  1G    primary, replicating for 12m
+                a-volume-with-a-very-long-name
+                      100G  unknown
+                """);
+    }
+
+    @Test
+    void tablesFitIn80ColumnsWithLongNames() {
+        String name = "accounting-department-archive-01";
+        GroupDefinition group = FakeOperations.group(name);
+        List<Step> steps = new ArrayList<>();
+        for (int i = 0; i < 30; i++) {
+            steps.add(new Step(
+                    "storage.mount." + name + i,
+                    Phase.STORAGE,
+                    new Resource.MountedVolume(name, group.volumes().get(0), "/srv/sfo/" + name + "/" + name, Claim.NONE),
+                    steps.stream().map(Step::id).filter(id -> !id.endsWith("7")).toList(),
+                    5000,
+                    false));
+        }
+        Views.PlanView plan =
+                new Views.PlanView(new Plan(name, name, "a", steps), "3f9a0c12d4e5", 1250, Optional.of("fence_ipmilan"));
+        Views.GroupView view = FakeOperations.view(group, name);
+        Views.SagaView saga = new Views.SagaView(
+                "saga", name, "failover, undo", Claim.NONE, "NEEDS_ATTENTION", name, name, NOW, Optional.of(NOW), List.of(), Optional.empty(), List.of());
+        Views.MemberView member = new Views.MemberView(
+                name, "akka://sfo@[2001:db8:1234:5678::11]:7800", "unreachable", false, true, Optional.of(NOW), true);
+        assertThat(List.of(
+                        Sagas.plan(plan, false, true, 80),
+                        Sagas.plan(plan, true, false, 80),
+                        Sagas.history(List.of(saga), false, 80),
+                        Render.groupFully(view, NOW, 80),
+                        MirrorTable.text(MirrorTable.rows(List.of(view)), true, NOW, 80),
+                        Tables.members(List.of(member), true, NOW, 80),
+                        Tables.backups(
+                                List.of(new Views.BackupView(name, 1, NOW, "3f9a0c12d4e5", 1, name, false, "damaged")),
+                                NOW,
+                                80)))
+                .allSatisfy(text -> { System.out.println(text); assertThat(text.lines()).allMatch(line -> line.length() <= 80); });
     }
 
     @Test

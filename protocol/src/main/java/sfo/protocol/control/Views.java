@@ -17,7 +17,7 @@ import sfo.protocol.model.ServiceRun;
 import sfo.protocol.plan.Phase;
 import sfo.protocol.plan.Plan;
 
-/** What operators are shown, as text or, by {@code --json}, as it is. Times are UTC, durations milliseconds. */
+/** The results of commands, rendered as text or serialized unchanged by {@code --json}. Times are UTC, durations milliseconds. */
 public final class Views {
     private Views() {}
 
@@ -113,13 +113,32 @@ public final class Views {
     /** @param state {@code waiting}, {@code running}, {@code done}, {@code failed}, {@code undoing}, {@code undone}, {@code open} */
     public record StepView(String id, Phase phase, String title, String state, long millis, String detail) {}
 
+    /** @param passed the areas that were checked completely and without findings */
     public record CheckView(
-            String group, boolean ready, boolean lossless, List<Reason> reasons, Optional<DossierView> dossier) {
+            String group,
+            boolean ready,
+            boolean lossless,
+            List<Reason> reasons,
+            Optional<DossierView> dossier,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<PassedCheck> passed) {
+        public CheckView {
+            passed = Objects.requireNonNullElse(passed, List.of());
+        }
+
+        /** A report that lists nothing as passed. */
+        public CheckView(
+                String group, boolean ready, boolean lossless, List<Reason> reasons, Optional<DossierView> dossier) {
+            this(group, ready, lossless, reasons, dossier, List.of());
+        }
+
         public CheckView besides(List<Reason> more) {
             List<Reason> all = Stream.concat(reasons.stream(), more.stream()).toList();
-            return new CheckView(group, ready, lossless, all, dossier);
+            return new CheckView(group, ready, lossless, all, dossier, passed);
         }
     }
+
+    /** An area of {@code sfo check} that passed, such as {@code replicas}, and what was verified. */
+    public record PassedCheck(String area, String detail) {}
 
     /** @param fence the fence agent that switches the failed appliance off before the first step, if there is one */
     public record PlanView(

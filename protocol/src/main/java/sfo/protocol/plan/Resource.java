@@ -20,8 +20,8 @@ import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 
 /**
- * Something that a step makes so on one host ("make X so", never "toggle X"). An adapter per kind inspects, applies and
- * reverts it. Stored in the journal: append-only.
+ * The desired state of one resource on one host. A step establishes that state idempotently, through an adapter that
+ * inspects, applies and reverts resources of its kind. Resources are stored in the journal, so fields may only be added.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
 @JsonSubTypes({
@@ -46,8 +46,15 @@ import sfo.protocol.model.Volume;
 public sealed interface Resource {
     String group();
 
-    /** What it is, for people: {@code volume tank}, {@code interface fo0}. */
+    /** Names the resource in messages: {@code volume tank}, {@code interface fo0}. */
     String title();
+
+    /** The title of the step that applies it: {@code Promote volume tank}. */
+    String action();
+
+    private static String count(int number, String noun) {
+        return number + " " + noun + (number == 1 ? "" : "s");
+    }
 
     /** Whether it only proves something: it leaves nothing on the host, so it has no pre-image and nothing to revert. */
     @JsonIgnore
@@ -82,6 +89,11 @@ public sealed interface Resource {
         public String title() {
             return "volume " + volume.name();
         }
+
+        @Override
+        public String action() {
+            return "Promote " + title();
+        }
     }
 
     /**
@@ -92,6 +104,11 @@ public sealed interface Resource {
         @Override
         public String title() {
             return "mirror of " + volume.name() + " to " + target.host();
+        }
+
+        @Override
+        public String action() {
+            return "Start " + title();
         }
     }
 
@@ -104,7 +121,12 @@ public sealed interface Resource {
 
         @Override
         public String title() {
-            return "check the file system of " + volume.name();
+            return "file system check of " + volume.name();
+        }
+
+        @Override
+        public String action() {
+            return "Check file system on " + volume.name();
         }
     }
 
@@ -113,6 +135,11 @@ public sealed interface Resource {
         @Override
         public String title() {
             return "mount " + mountPoint;
+        }
+
+        @Override
+        public String action() {
+            return "Mount " + mountPoint;
         }
     }
 
@@ -125,13 +152,23 @@ public sealed interface Resource {
         public String title() {
             return "pool " + volume.pool(group);
         }
+
+        @Override
+        public String action() {
+            return "Import " + title();
+        }
     }
 
     /** The group's own network namespace exists, with loopback alone. */
     record GroupHost(String group) implements Resource {
         @Override
         public String title() {
-            return "group host " + group;
+            return "network namespace " + group;
+        }
+
+        @Override
+        public String action() {
+            return "Create network namespace for " + group;
         }
     }
 
@@ -141,13 +178,23 @@ public sealed interface Resource {
         public String title() {
             return "interface " + definition.slot();
         }
+
+        @Override
+        public String action() {
+            return "Configure " + title();
+        }
     }
 
     /** No frame passes the closed interface, either way, but while the lease runs. Its revert takes that away again. */
     record IsolationLease(String group, String slot) implements Resource {
         @Override
         public String title() {
-            return "isolation lease of " + slot;
+            return "lease on " + slot;
+        }
+
+        @Override
+        public String action() {
+            return "Enforce " + title();
         }
     }
 
@@ -160,7 +207,12 @@ public sealed interface Resource {
 
         @Override
         public String title() {
-            return "addresses of " + definition.slot() + " are free";
+            return "duplicate address check on " + definition.slot();
+        }
+
+        @Override
+        public String action() {
+            return "Check for duplicate addresses on " + definition.slot();
         }
     }
 
@@ -184,8 +236,12 @@ public sealed interface Resource {
 
         @Override
         public String title() {
-            return shares.size() + " SMB shares"
-                    + domain.map(it -> " in " + it.realm()).orElse("");
+            return count(shares.size(), "SMB share") + domain.map(it -> " in " + it.realm()).orElse("");
+        }
+
+        @Override
+        public String action() {
+            return "Start " + title();
         }
     }
 
@@ -207,7 +263,12 @@ public sealed interface Resource {
 
         @Override
         public String title() {
-            return shares.size() + " NFS exports";
+            return count(shares.size(), "NFS export");
+        }
+
+        @Override
+        public String action() {
+            return "Start " + title();
         }
     }
 
@@ -232,7 +293,12 @@ public sealed interface Resource {
 
         @Override
         public String title() {
-            return targets.size() + " iSCSI targets";
+            return count(targets.size(), "iSCSI target");
+        }
+
+        @Override
+        public String action() {
+            return "Start " + title();
         }
     }
 
@@ -245,7 +311,12 @@ public sealed interface Resource {
 
         @Override
         public String title() {
-            return targets.size() + " iSCSI targets answer";
+            return "verification of " + count(targets.size(), "iSCSI target");
+        }
+
+        @Override
+        public String action() {
+            return "Verify " + count(targets.size(), "iSCSI target");
         }
     }
 
@@ -258,12 +329,21 @@ public sealed interface Resource {
 
         @Override
         public String title() {
+            return "verification of " + counted();
+        }
+
+        @Override
+        public String action() {
+            return "Verify " + counted();
+        }
+
+        private String counted() {
             String kinds = shares.stream()
                     .map(share -> share.protocol().name())
                     .distinct()
                     .sorted()
                     .collect(Collectors.joining(" and "));
-            return shares.size() + " " + kinds + " shares answer";
+            return count(shares.size(), kinds + " share");
         }
     }
 
@@ -274,7 +354,12 @@ public sealed interface Resource {
     record RaisedInterface(String group, FailoverInterface definition, String appliance) implements Resource {
         @Override
         public String title() {
-            return "wire of " + definition.slot();
+            return "link on " + definition.slot();
+        }
+
+        @Override
+        public String action() {
+            return "Check " + title();
         }
     }
 
@@ -290,6 +375,11 @@ public sealed interface Resource {
         public String title() {
             return "open " + definition.slot();
         }
+
+        @Override
+        public String action() {
+            return "Open " + definition.slot() + " to clients";
+        }
     }
 
     /**
@@ -299,7 +389,12 @@ public sealed interface Resource {
     record AutoServices(String group, List<AutoService> services) implements Resource {
         @Override
         public String title() {
-            return "auto-services resume (" + services.size() + ")";
+            return count(services.size(), "auto-service");
+        }
+
+        @Override
+        public String action() {
+            return "Start " + title();
         }
     }
 }
