@@ -22,7 +22,7 @@ class PassedChecksTest {
     private static List<String> passed(String self, List<String> surveyed, List<String> fenceable, String... codes) {
         GroupState state = GroupState.EMPTY
                 .apply(new GroupEvent.Defined(1, Sample.group(), Sample.NOON))
-                .apply(CLAIMED);
+                .apply(new GroupEvent.ClaimKnown(2, Sample.claim(1, "a"), "", Sample.NOON));
         GroupViews.Known known = new GroupViews.Known(
                 state,
                 self.equals("a") ? Standing.HOLDS : Standing.STANDS_BY,
