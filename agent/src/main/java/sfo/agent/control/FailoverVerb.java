@@ -89,7 +89,7 @@ final class FailoverVerb extends FailoverVerbs.OnGroup {
     @Override
     Answer run() {
         if (all && group != null) {
-            throw new Session.Usage("GROUP \"" + group + "\" and --all: expected only one of them");
+            throw new Session.Usage("GROUP \"" + group + "\" and --all: expected one of them");
         }
         if (override != null && override.isBlank()) {
             throw new Invalid("--override", override, "the reason in words, for the history");

@@ -174,7 +174,7 @@ final class Render {
     }
 
     static String summary(GroupDefinition group, int width) {
-        return "\nGroup " + group.name() + "\n" + definition(new Table("  "), group).text(width) + "\n";
+        return "\ngroup " + group.name() + "\n" + definition(new Table("  "), group).text(width) + "\n";
     }
 
     static String addresses(FailoverInterface slot) {

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Text in aligned columns. The last column is wrapped at the terminal's width. If the others leave too little room, their
@@ -13,6 +14,7 @@ import java.util.regex.Pattern;
 final class Table {
     private static final int GAP = 2;
     private static final int LEAST = 24;
+    private static final int SHORT = 20;
     private static final int HANG = 4;
 
     /** A suggested command counts as one word, so that it can be copied from a single line. */
@@ -66,12 +68,12 @@ final class Table {
             widths[i] = longestBelow(i, Integer.MAX_VALUE).orElse(0);
             used += widths[i] + GAP;
         }
-        int wanted = rows.stream()
+        List<String> last = rows.stream()
                 .filter(row -> row.cells().size() > widths.length)
                 .flatMap(row -> row.cells().get(widths.length).lines())
-                .mapToInt(line -> Math.min(LEAST, line.length()))
-                .max()
-                .orElse(0);
+                .toList();
+        int wanted = room(last.stream());
+        int needed = room(last.stream().flatMap(line -> Stream.of(line.split(" ", -1))));
         while (used + wanted > width) {
             int widest = -1;
             for (int i = 0; i < widths.length; i++) {
@@ -80,7 +82,7 @@ final class Table {
                 }
             }
             // An overflowing short cell is harder to read than a narrow last column.
-            if (widest < 0 || (widths[widest] <= LEAST / 2 && used + Math.min(wanted, LEAST / 2) <= width)) {
+            if (widest < 0 || (widths[widest] <= SHORT && used + needed <= width)) {
                 break;
             }
             int narrower = longestBelow(widest, widths[widest]).orElseThrow();
@@ -88,6 +90,10 @@ final class Table {
             widths[widest] = narrower;
         }
         return widths;
+    }
+
+    private static int room(Stream<String> texts) {
+        return texts.mapToInt(text -> Math.min(LEAST, text.length())).max().orElse(0);
     }
 
     private OptionalInt longestBelow(int column, int limit) {

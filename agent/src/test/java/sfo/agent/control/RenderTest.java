@@ -166,10 +166,10 @@ class RenderTest {
     void stepsAreNeverLongerThanTheTerminal() {
         List<Progress> steps = List.of(
                 new Progress("s", "storage.volume.tank", "volume tank", "running", 0, ""),
-                new Progress("s", "verify.shares", "3 shares answer", "failed", 5012, "timed out ".repeat(20)));
+                new Progress("s", "verify.shares", "Verify 3 shares", "failed", 5012, "timed out ".repeat(20)));
         assertThat(Render.steps(steps, 60)).isEqualTo("""
                 storage   running             volume tank
-                verify    failed     5012 ms  3 shares answer (timed out ti
+                verify    failed     5012 ms  Verify 3 shares (timed out ti
                 """);
         assertThat(Render.steps(steps, 60).lines())
                 .allSatisfy(l -> assertThat(l).hasSizeLessThan(60));
@@ -280,7 +280,7 @@ class RenderTest {
                                 List.of(new Views.BackupView(name, 1, NOW, "3f9a0c12d4e5", 1, name, false, "damaged")),
                                 NOW,
                                 80)))
-                .allSatisfy(text -> { System.out.println(text); assertThat(text.lines()).allMatch(line -> line.length() <= 80); });
+                .allSatisfy(text -> assertThat(text.lines()).allMatch(line -> line.length() <= 80));
     }
 
     @Test

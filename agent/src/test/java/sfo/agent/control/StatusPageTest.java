@@ -124,7 +124,6 @@ class StatusPageTest {
         agent.groups.set(0, status("b", Sync.LOST, "").groups().get(0));
         FakeConsole console = FakeConsole.script();
         assertThat(console.types(agent, "status")).isZero();
-        System.out.println(console.out);
         assertThat(console.out.toString()).contains("of a on b: 4m old", "a (unreachable, last seen 42s ago)");
     }
 
