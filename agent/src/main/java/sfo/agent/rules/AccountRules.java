@@ -16,8 +16,8 @@ import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.Share;
 
 /**
- * The Unix users and groups that shares name: files carry numbers, so each has to have the same one on every appliance. An
- * account is {@code "user bob"} or {@code "group staff"}.
+ * Checks the Unix users and groups that shares refer to. Files store numeric IDs, so each account must have the same ID
+ * on every appliance. An account is written as {@code "user bob"} or {@code "group staff"}.
  */
 public final class AccountRules {
     /** Of a config backup's files, the one with its appliance's accounts, each on a line with its number. */
@@ -89,8 +89,8 @@ public final class AccountRules {
         return new Reason(
                 "ACCOUNTS-UNKNOWN",
                 Weight.WARNS,
-                "whether this appliance has the users and groups that shares name is not known: " + why,
-                "getent passwd; getent group");
+                "cannot check that this appliance has the users and groups that the shares refer to: " + why,
+                "to list the accounts, run: getent passwd; getent group");
     }
 
     /**
@@ -114,16 +114,15 @@ public final class AccountRules {
                 reasons.add(new Reason(
                         "ACCOUNT-MISSING",
                         isForced(group, account) ? Weight.BLOCKS : Weight.WARNS,
-                        "share " + String.join(", ", shares) + " names " + account + ", which " + self
-                                + " does not have",
-                        "on " + self + ": " + add + name));
+                        "share " + String.join(", ", shares) + " refers to " + account + ", which does not exist on " + self,
+                        "on " + self + ", run: " + add + name));
             } else if (wanted != null && !wanted.equals(number)) {
                 reasons.add(new Reason(
                         "ACCOUNT-DIFFERS",
                         Weight.WARNS,
-                        account + " (share " + String.join(", ", shares) + ") is " + number + " on " + self + " and "
-                                + wanted + " on " + from + ": files would belong to somebody else",
-                        "on " + self + ": " + kind + "mod " + (kind.equals("user") ? "-u " : "-g ") + wanted + " "
+                        account + " (share " + String.join(", ", shares) + ") has ID " + number + " on " + self + " and "
+                                + wanted + " on " + from + ": file ownership would change after a failover",
+                        "on " + self + ", run: " + kind + "mod " + (kind.equals("user") ? "-u " : "-g ") + wanted + " "
                                 + name));
             }
         });

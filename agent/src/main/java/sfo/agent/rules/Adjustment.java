@@ -13,10 +13,10 @@ import sfo.protocol.plan.Resource.PrimaryVolume;
 import sfo.protocol.plan.Step;
 
 /**
- * How what is served changes from one plan to another without a pause.
+ * The difference between two plans, applied without interrupting service.
  *
- * @param apply steps that are new or differ, in the new plan's order
- * @param revert steps that are no more, last first; after the others
+ * @param apply steps that are new or changed, in the new plan's order
+ * @param revert steps that were removed, last first; reverted after the others are applied
  */
 public record Adjustment(List<Step> apply, List<Step> revert) {
     public static Adjustment between(Plan from, Plan to) {

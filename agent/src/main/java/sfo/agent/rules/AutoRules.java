@@ -25,7 +25,7 @@ import sfo.protocol.model.ServiceRun.Outcome;
 import sfo.protocol.model.Volume;
 import sfo.protocol.model.Volume.FileSystem;
 
-/** Which auto-services make sense in a group, how they change, and what one of them does to what it finds. */
+/** Validates and changes a group's auto-services, and decides which snapshots and files a run acts on. */
 public final class AutoRules {
     /** They take snapshots, too. */
     private static final List<FileSystem> OWN_CHECKSUMS = List.of(FileSystem.BTRFS, FileSystem.ZFS);
@@ -40,7 +40,7 @@ public final class AutoRules {
     /** @throws Invalid if it makes no sense in this group */
     public static GroupDefinition with(GroupDefinition d, AutoService made) {
         if (d.service(made.name()).isPresent()) {
-            throw new Invalid("auto-service", made.name(), "a name that group " + d.name() + " does not have yet");
+            throw new Invalid("auto-service", made.name(), "a name that group " + d.name() + " does not already use");
         }
         Volume volume = d.volume(made.volume()).orElseThrow(() -> DefinitionRules.noVolume(d, made.volume()));
         List<FileSystem> able = able(made, volume);
@@ -48,14 +48,13 @@ public final class AutoRules {
             throw new Invalid(
                     "volume",
                     volume.name(),
-                    "one with " + able.stream().map(AutoRules::word).collect(Collectors.joining(" or ")) + " for a "
-                            + word(made.kind())
-                            + (made.destination().isEmpty() ? "" : " to " + made.destination()) + "; this one has "
+                    "a volume with " + able.stream().map(AutoRules::word).collect(Collectors.joining(" or ")) + " for a " + word(made.kind()) + " service"
+                            + (made.destination().isEmpty() ? "" : " to " + made.destination()) + "; this volume has "
                             + word(volume.fileSystem()) + " (sfo cdp create --fs "
                             + word(able.get(0)) + ")");
         }
         if (Timetable.next(made.schedule(), made.zone(), made.since()).isEmpty()) {
-            throw new Invalid("schedule", made.schedule(), "one that is due at all");
+            throw new Invalid("schedule", made.schedule(), "a schedule that matches at least one future time");
         }
         List<AutoService> services = new ArrayList<>(d.services());
         services.add(made);
@@ -102,7 +101,7 @@ public final class AutoRules {
                         "auto-service",
                         name,
                         d.services().isEmpty()
-                                ? "one of group " + d.name() + "; it has none yet: sfo auto create"
+                                ? "an auto-service of group " + d.name() + ", which has none; to create one, run: sfo auto create"
                                 : "one of "
                                         + d.services().stream()
                                                 .map(AutoService::name)
@@ -176,9 +175,7 @@ public final class AutoRules {
             throw new Invalid(
                     "destination",
                     service.destination(),
-                    "one that has a snapshot in common with the volume, or nothing of " + service.name()
-                            + "; it has " + String.join(", ", there)
-                            + ": remove that there (zfs destroy -r, btrfs subvolume delete), and all is sent anew");
+                    "a destination that has a snapshot in common with the volume, or no snapshots of " + service.name() + "; it has " + String.join(", ", there) + "; to send a new full copy, delete these snapshots at the destination (zfs destroy -r, btrfs subvolume delete)");
         }
         return last;
     }
@@ -237,8 +234,8 @@ public final class AutoRules {
         if (unseen.isPresent()) {
             return Optional.of(suspended(
                     service,
-                    "its destination is on " + unseen.get() + ", which is not seen",
-                    "bring " + unseen.get() + " back, or: " + disable));
+                    "its destination is on " + unseen.get() + ", which is not responding",
+                    "bring " + unseen.get() + " back online, or run: " + disable));
         }
         try {
             AutoService.zone(service.zone());
@@ -246,8 +243,8 @@ public final class AutoRules {
         } catch (Invalid e) {
             return Optional.of(suspended(
                     service,
-                    "its time zone, " + service.zone() + ", is not known here",
-                    "a newer Java knows it; or make it anew with another --zone; or: " + disable));
+                    "its time zone, " + service.zone() + ", is unknown on this appliance",
+                    "upgrade Java, recreate the service with a different --zone, or run: " + disable));
         }
     }
 
@@ -265,8 +262,7 @@ public final class AutoRules {
                 "AUTO-NOT-RESUMED",
                 Reason.Weight.WARNS,
                 "auto-service " + service.name() + " has not resumed: " + trouble,
-                "sfo history " + group + " says why; once mended: sfo auto disable " + group + " " + service.name()
-                        + ", then enable");
+                "for the cause, run: sfo history " + group + "; after fixing it, run: sfo auto disable " + group + " " + service.name() + "; then enable the service again");
     }
 
     /** What is wrong with it now, for {@code sfo status}. */
@@ -284,7 +280,7 @@ public final class AutoRules {
                         "AUTO-FAILED",
                         Reason.Weight.WARNS,
                         "auto-service " + service.name() + " failed at " + r.started() + ": " + r.text(),
-                        "sfo auto show " + group + " " + service.name() + "; once mended: sfo auto run " + group + " "
+                        "for details, run: sfo auto show " + group + " " + service.name() + "; after fixing the cause, run: sfo auto run " + group + " "
                                 + service.name()));
     }
 
@@ -309,7 +305,7 @@ public final class AutoRules {
                         && e.group().equals(wanted.group())
                         && e.service().volume().equals(wanted.service().volume()))
                 .findFirst()
-                .map(e -> "auto-service " + e.service().name() + " runs on volume "
-                        + e.service().volume() + " now; two never do at once: try again when it has ended");
+                .map(e -> "auto-service " + e.service().name() + " is running on volume "
+                        + e.service().volume() + "; only one service runs on a volume at a time, so try again when it has finished");
     }
 }

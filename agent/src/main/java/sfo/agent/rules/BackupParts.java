@@ -13,9 +13,9 @@ import java.util.Set;
 import sfo.protocol.model.BackupHeader.Part;
 
 /**
- * A payload cut where its content says so (a gear hash, as in FastCDC): an insertion moves the cuts next to it and no
- * others, so of a large inventory one changed share or file travels as a few KiB. Who receives needs no knowledge of
- * how it was cut: a payload is its parts, one after the other.
+ * Splits a payload at content-defined boundaries (a gear hash, as in FastCDC). An insertion moves only the boundaries
+ * next to it, so one changed share or file in a large inventory transfers as a few KiB. The receiver does not need to
+ * know how the payload was split: a payload is the concatenation of its parts.
  */
 public final class BackupParts {
     private static final int MIN = 4 << 10;

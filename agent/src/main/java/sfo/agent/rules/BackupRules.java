@@ -24,7 +24,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Inventory;
 import sfo.protocol.model.Reason;
 
-/** Which config backup is good, which is kept, which is the one to fail over from (I8). */
+/** Decides which config backups are valid, which are retained, and which one a failover uses (I8). */
 public final class BackupRules {
     /** Missing fields of an inventory are faults, unknown ones are a newer agent's. */
     private static final ObjectReader STRICT =
@@ -82,12 +82,11 @@ public final class BackupRules {
             header = STRICT.forType(BackupHeader.class).readValue(json);
             Objects.requireNonNull(header.ref());
         } catch (JsonProcessingException | IllegalArgumentException e) {
-            throw new BadBackup("its header is not a backup's header: " + firstLine(e));
+            throw new BadBackup("invalid backup header: " + firstLine(e));
         }
         if (header.format() > ConfigBackup.FORMAT || header.schema() > ConfigBackup.SCHEMA) {
             throw new BadBackup(
-                    "format " + header.format() + ", schema " + header.schema() + ": this agent reads up to "
-                            + ConfigBackup.FORMAT + " and " + ConfigBackup.SCHEMA + "; upgrade it");
+                    "format " + header.format() + ", schema " + header.schema() + ": this agent supports up to format " + ConfigBackup.FORMAT + " and schema " + ConfigBackup.SCHEMA + "; upgrade the agent");
         }
         if (header.format() < 1 || header.schema() < 1) {
             throw new BadBackup("format " + header.format() + ", schema " + header.schema() + ": expected 1 or more");
@@ -110,20 +109,20 @@ public final class BackupRules {
         }
         int bytes = BackupParts.utf8Length(payload);
         if (bytes != header.bytes()) {
-            throw new BadBackup("payload of " + bytes + " bytes: its header says " + header.bytes());
+            throw new BadBackup("payload of " + bytes + " bytes: the header says " + header.bytes());
         }
         String sha256 = BackupParts.sha256(payload);
         if (!sha256.equals(header.sha256())) {
-            throw new BadBackup("checksum " + sha256 + ": its header says " + header.sha256());
+            throw new BadBackup("checksum " + sha256 + ": the header says " + header.sha256());
         }
         Inventory inventory;
         try {
             inventory = STRICT.forType(Inventory.class).readValue(payload);
         } catch (JsonProcessingException | IllegalArgumentException e) {
-            throw new BadBackup("its payload is not an inventory: " + firstLine(e));
+            throw new BadBackup("the payload is not a valid inventory: " + firstLine(e));
         }
         if (!inventory.appliance().equals(header.appliance())) {
-            throw new BadBackup("inventory of " + inventory.appliance() + ": its header says " + header.appliance());
+            throw new BadBackup("inventory of " + inventory.appliance() + ": the header says " + header.appliance());
         }
         return inventory;
     }
@@ -132,7 +131,7 @@ public final class BackupRules {
     public static Optional<String> stale(BackupRef received, Collection<Kept> kept) {
         return newestGood(kept)
                 .filter(n -> n.ref().compareTo(received) >= 0)
-                .map(n -> "not newer than " + n.ref() + ", which is kept");
+                .map(n -> "not newer than " + n.ref() + ", which is already stored");
     }
 
     public static Optional<Kept> newestGood(Collection<Kept> kept) {
@@ -222,11 +221,11 @@ public final class BackupRules {
         Optional<Kept> newest = newestGood(kept);
         Optional<Kept> holding =
                 newestGood(kept.stream().filter(k -> k.groups().contains(group)).toList());
-        String mend = "on " + appliance + ": sfo backup now";
+        String mend = "on " + appliance + ", run: sfo backup now";
         if (newest.isEmpty()) {
             String text = kept.isEmpty()
-                    ? "no config backup of " + appliance + " was ever received here"
-                    : "none of the " + kept.size() + " config backups of " + appliance + " kept here is good: "
+                    ? "this appliance has never received a config backup of " + appliance
+                    : "none of the " + kept.size() + " config backups of " + appliance + " stored here is valid: "
                             + kept.iterator().next().detail();
             reasons.add(new Reason("BACKUP-MISSING", Reason.Weight.BLOCKS, text, mend));
             return new Choice(Optional.empty(), Optional.empty(), reasons);
@@ -238,31 +237,30 @@ public final class BackupRules {
                 .ifPresent(k -> reasons.add(new Reason(
                         "BACKUP-BAD",
                         Reason.Weight.WARNS,
-                        "config backup " + k.ref() + " is bad (" + k.detail() + "); the newest good one is "
-                                + good.ref() + ", made " + good.made(),
+                        "config backup " + k.ref() + " is invalid (" + k.detail() + "); the newest valid backup is "
+                                + good.ref() + ", created " + good.made(),
                         mend)));
         if (holding.isEmpty()) {
-            String text = "the newest good config backup of " + appliance + " ("
-                    + newest.get().ref() + ", made " + newest.get().made() + ") does not hold group " + group;
+            String text = "the newest valid config backup of " + appliance + " ("
+                    + newest.get().ref() + ", created " + newest.get().made() + ") does not contain group " + group;
             reasons.add(new Reason("BACKUP-LACKS-GROUP", Reason.Weight.BLOCKS, text, mend));
             return new Choice(Optional.empty(), Optional.empty(), reasons);
         }
         Kept found = holding.get();
         if (found.ref().epoch() == newest.get().ref().epoch() && !found.equals(newest.get())) {
-            String text = appliance + " has not held group " + group + " any more since a config backup made "
-                    + newest.get().made() + "; the last that does is " + found.ref() + ", made " + found.made();
-            reasons.add(new Reason("BACKUP-LACKS-GROUP", Reason.Weight.BLOCKS, text, "sfo status " + group));
+            String text = "group " + group + " is no longer in the config backup of " + appliance + " created " + newest.get().made() + "; the last backup that contains it is " + found.ref() + ", created " + found.made();
+            reasons.add(new Reason("BACKUP-LACKS-GROUP", Reason.Weight.BLOCKS, text, "to find the active appliance, run: sfo status " + group));
             return new Choice(Optional.empty(), Optional.empty(), reasons);
         }
         if (!found.equals(newest.get())) {
-            String text = appliance + " lost its own backups and began anew at "
-                    + newest.get().made() + "; group " + group + " is in " + found.ref() + ", from before that";
+            String text = appliance + " lost its own backups and started a new series at "
+                    + newest.get().made() + "; group " + group + " is in " + found.ref() + ", from the earlier series";
             reasons.add(new Reason("BACKUP-OLD-LINEAGE", Reason.Weight.WARNS, text, mend));
         }
         Duration age = Duration.between(found.made(), now);
         if (age.compareTo(oldAfter) > 0) {
-            String text = "the newest config backup of " + appliance + " was made " + found.made() + ", "
-                    + age.toMinutes() + " minutes ago; expected at most " + oldAfter.toMinutes();
+            String text = "the newest config backup of " + appliance + " was created " + found.made() + ", "
+                    + age.toMinutes() + " minutes ago; expected at most " + oldAfter.toMinutes() + " minutes";
             reasons.add(new Reason("BACKUP-OLD", Reason.Weight.WARNS, text, mend));
         }
         return new Choice(holding, Optional.of(age.isNegative() ? Duration.ZERO : age), reasons);

@@ -1,6 +1,6 @@
 package sfo.agent.rules;
 
-/** A backup that must not be used. The message says what does not hold. */
+/** A backup that must not be used. The message names the check that failed. */
 public final class BadBackup extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -27,7 +27,7 @@ import sfo.protocol.model.Terms;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource;
 
-/** Which definitions of groups make sense, and how they change. A change that does not is an {@link Invalid}. */
+/** Validates and changes group definitions. An invalid change throws {@link Invalid}. */
 public final class DefinitionRules {
     private static final int FIRST_PORT = 10_809;
 
@@ -53,13 +53,13 @@ public final class DefinitionRules {
     /** An older agent names no peers; it would count votes by the members alone. */
     private static void older(Views.SurveyView survey, List<String> flaws) {
         if (survey.peers().isEmpty()) {
-            flaws.add("the agent of " + survey.appliance() + " is older than these terms: upgrade it first");
+            flaws.add("the agent on " + survey.appliance() + " is too old for these quorum settings; upgrade it first");
         }
     }
 
     private static void silent(String appliance, List<Views.SurveyView> surveys, List<String> flaws) {
         if (surveys.stream().noneMatch(s -> s.appliance().equals(appliance))) {
-            flaws.add(appliance + " does not answer: is its agent running?");
+            flaws.add(appliance + " is not responding; check that its agent is running");
         }
     }
 
@@ -70,7 +70,7 @@ public final class DefinitionRules {
                     || survey.peers().contains(voter)
                     || survey.appliance().equals(voter);
             if (!known) {
-                flaws.add(survey.appliance() + " does not know " + voter + ": name it in sfo.peers of its settings");
+                flaws.add(survey.appliance() + " does not have " + voter + " as a peer; add " + voter + " to sfo.peers in the settings of " + survey.appliance());
             }
         }
     }
@@ -79,13 +79,13 @@ public final class DefinitionRules {
     public static List<String> flaws(GroupDefinition group, Views.SurveyView survey) {
         List<String> flaws = new ArrayList<>();
         if (survey.witness()) {
-            flaws.add(survey.appliance() + " only votes: name it with --witness instead of --member");
+            flaws.add(survey.appliance() + " is a witness; specify it with --witness instead of --member");
             return flaws;
         }
         for (FailoverInterface slot : group.interfaces()) {
             Nic nic = slot.nics().get(survey.appliance());
             if (nic == null) {
-                flaws.add("no NIC of " + survey.appliance() + " is named for " + slot.slot());
+                flaws.add("no NIC of " + survey.appliance() + " is specified for " + slot.slot());
                 continue;
             }
             survey.nics().stream()
@@ -99,7 +99,7 @@ public final class DefinitionRules {
                                 } else if (nic.use() == Nic.Use.SPARE
                                         && !n.use().equals("free")) {
                                     flaws.add("NIC " + nic.device() + " of " + survey.appliance()
-                                            + " can't be a spare one: " + n.use());
+                                            + " cannot be used as a spare NIC: " + n.use());
                                 }
                             },
                             () -> flaws.add("no NIC \"" + nic.device() + "\" on " + survey.appliance()
@@ -129,9 +129,9 @@ public final class DefinitionRules {
                 : d.targets().stream().map(IscsiTarget::name).toList();
         if (d.byKernel().contains(server) != wanted && !served.isEmpty()) {
             throw new Invalid(
-                    "server of the kernel",
+                    "kernel server",
                     server.word(),
-                    "one by which group " + d.name() + " serves nothing yet; it has " + String.join(", ", served));
+                    "a protocol that group " + d.name() + " does not serve yet; to change the server, first remove " + String.join(", ", served));
         }
         if (wanted
                 && server == KernelServer.ISCSI
@@ -139,7 +139,7 @@ public final class DefinitionRules {
                         .flatMap(slot -> slot.addresses().stream())
                         .allMatch(Cidr::isV6)) {
             throw new Invalid(
-                    "server of the kernel", server.word(), "a group with an IPv4 address, at which it listens");
+                    "kernel server", server.word(), "a group with an IPv4 address for the server to listen on");
         }
         Set<KernelServer> servers = new TreeSet<>(d.byKernel());
         boolean changed = wanted ? servers.add(server) : servers.remove(server);
@@ -149,21 +149,21 @@ public final class DefinitionRules {
     /** A member of that domain; one that is already may join again, for other name servers or a new machine account. */
     public static GroupDefinition withDomain(GroupDefinition d, Domain domain) {
         if (d.volumes().isEmpty()) {
-            throw new Invalid("group", d.name(), "one with a volume, for its machine account: sfo cdp create");
+            throw new Invalid("group", d.name(), "a group with a volume to store the machine account; to create one, run: sfo cdp create");
         }
         String realm = d.domain().orElse(domain).realm();
         if (!realm.equals(domain.realm())) {
             throw new Invalid(
                     "realm",
                     domain.realm(),
-                    realm + ", of which it is a member; or first: sfo domain leave " + d.name());
+                    realm + ", which the group has joined; to change domains, first run: sfo domain leave " + d.name());
         }
         return d.withDomain(Optional.of(domain));
     }
 
     public static GroupDefinition withoutDomain(GroupDefinition d) {
         if (d.domain().isEmpty()) {
-            throw new Invalid("group", d.name(), "one that is a member of a domain: sfo domain join");
+            throw new Invalid("group", d.name(), "a group that has joined a domain; to join one, run: sfo domain join");
         }
         return d.withDomain(Optional.empty());
     }
@@ -189,7 +189,7 @@ public final class DefinitionRules {
         Set<String> witnesses = new TreeSet<>(d.witnesses());
         for (String more : c.more()) {
             if (d.members().contains(more)) {
-                throw new Invalid("witness", more, "another appliance than the members, who vote anyway");
+                throw new Invalid("witness", more, "an appliance that is not a member; members already vote");
             }
             witnesses.add(more);
         }
@@ -199,7 +199,7 @@ public final class DefinitionRules {
                         "witness",
                         fewer,
                         d.witnesses().isEmpty()
-                                ? "a witness of group " + d.name() + "; it has none"
+                                ? "a witness of group " + d.name() + ", which has none"
                                 : "one of " + String.join(", ", d.witnesses()));
             }
         }
@@ -248,8 +248,8 @@ public final class DefinitionRules {
             throw new Invalid(
                     "members",
                     String.join(", ", members),
-                    "two or more: sfo group replace " + d.name() + " " + c.out().orElseThrow()
-                            + " NEW, or sfo group destroy " + d.name());
+                    "at least two members; to replace the member, run: sfo group replace " + d.name() + " " + c.out().orElseThrow()
+                            + " NEW; to remove the group, run: sfo group destroy " + d.name());
         }
         String home = members.contains(d.home()) ? d.home() : c.in().orElse(holder);
         return c.in().map(in -> joined(d, c, in)).orElse(d).towards(d.terms().of(home, List.copyOf(members)));
@@ -267,11 +267,11 @@ public final class DefinitionRules {
 
     private static void mayJoin(GroupDefinition d, Requests.MembersChange c, String in) {
         if (d.members().contains(in)) {
-            throw new Invalid("member", in, "an appliance that is none of " + String.join(", ", d.members()) + " yet");
+            throw new Invalid("member", in, "an appliance that is not already a member (" + String.join(", ", d.members()) + ")");
         }
         if (d.witnesses().contains(in)) {
             throw new Invalid(
-                    "member", in, "one that does not only vote: sfo group set " + d.name() + " --no-witness " + in);
+                    "member", in, "an appliance that is not a witness; first run: sfo group set " + d.name() + " --no-witness " + in);
         }
         String mirrored = d.volumes().stream()
                 .filter(volume -> volume.shared().isEmpty())
@@ -281,7 +281,7 @@ public final class DefinitionRules {
             throw new Invalid(
                     "member",
                     in,
-                    "none more where volumes are mirrored: a mirror has two sides, and " + d.name() + " has "
+                    "no additional member, because a mirrored volume supports only two; group " + d.name() + " mirrors "
                             + mirrored);
         }
         needKnownParts(d, c);
@@ -305,7 +305,7 @@ public final class DefinitionRules {
                 throw new Invalid(
                         "backing of " + volume.name(),
                         c.backing().get(volume.name()),
-                        "none: it is on " + volume.common().get() + " on every member");
+                        "no value, because the volume is on " + volume.common().get() + " on every member");
             }
         }
     }
@@ -315,7 +315,7 @@ public final class DefinitionRules {
             throw new Invalid("member", out, "one of " + String.join(", ", d.members()));
         }
         if (out.equals(holder)) {
-            throw new Invalid("member", out, "one that does not serve the group: have another one take it over first");
+            throw new Invalid("member", out, "a standby; make another member the active appliance first");
         }
     }
 
@@ -373,7 +373,7 @@ public final class DefinitionRules {
                 throw noVolume(d, n.volume());
             }
             if (find(shares, n.protocol(), n.name()) >= 0) {
-                throw new Invalid(n.protocol() + " share", n.name(), "a name that is free");
+                throw new Invalid(n.protocol() + " share", n.name(), "a name that is not already in use");
             }
             shares.add(n.as(++id));
         }
@@ -385,7 +385,7 @@ public final class DefinitionRules {
                 "volume",
                 volume,
                 d.volumes().isEmpty()
-                        ? "a volume of group " + d.name() + "; it has none yet: sfo cdp create"
+                        ? "a volume of group " + d.name() + ", which has none; to create one, run: sfo cdp create"
                         : "one of " + d.volumes().stream().map(Volume::name).collect(Collectors.joining(", ")));
     }
 
@@ -446,7 +446,7 @@ public final class DefinitionRules {
     /** The new volume as it will be: backing where none is given. */
     private static Volume volume(GroupDefinition d, Requests.NewVolume n, int port) {
         if (d.volume(n.name()).isPresent()) {
-            throw new Invalid("volume", n.name(), "a name that is free in group " + d.name());
+            throw new Invalid("volume", n.name(), "a name that is not already in use in group " + d.name());
         }
         boolean mirrored = n.backing().values().stream().noneMatch(below -> below.startsWith(Volume.SHARED));
         if (mirrored && d.members().size() > 2) {
@@ -454,7 +454,7 @@ public final class DefinitionRules {
             throw new Invalid(
                     "volume",
                     n.name(),
-                    "one of a group of two members: a mirror has two sides, and " + d.name() + " has "
+                    "a group of two members for a mirrored volume; group " + d.name() + " has "
                             + d.members().size() + " members");
         }
         Map<String, String> backing = new HashMap<>();
@@ -514,7 +514,7 @@ public final class DefinitionRules {
                     "pattern",
                     pattern,
                     d.patterns().isEmpty()
-                            ? "a pattern of group " + d.name() + "; it has none"
+                            ? "a pattern of group " + d.name() + ", which has none"
                             : "one of " + String.join(", ", d.patterns()));
         }
         return d.withPatterns(
@@ -524,28 +524,28 @@ public final class DefinitionRules {
     public static GroupDefinition withoutVolume(GroupDefinition d, String volume) {
         if (d.domain().isPresent() && d.volumes().get(0).name().equals(volume)) {
             throw new Invalid(
-                    "volume", volume, "one without the group's machine account; first: sfo domain leave " + d.name());
+                    "volume", volume, "a volume that does not store the group's machine account; first run: sfo domain leave " + d.name());
         }
         List<String> shares = d.shares().stream()
                 .filter(s -> s.volume().equals(volume))
                 .map(s -> s.protocol() + " " + s.name())
                 .toList();
         if (!shares.isEmpty()) {
-            throw new Invalid("volume", volume, "one without shares; it has " + String.join(", ", shares));
+            throw new Invalid("volume", volume, "a volume without shares; first remove " + String.join(", ", shares));
         }
         List<String> targets = d.targets().stream()
                 .filter(t -> t.luns().stream().anyMatch(l -> l.volume().equals(volume)))
                 .map(IscsiTarget::name)
                 .toList();
         if (!targets.isEmpty()) {
-            throw new Invalid("volume", volume, "one without disks of targets; it has " + String.join(", ", targets));
+            throw new Invalid("volume", volume, "a volume without LUNs; first remove the LUNs of target " + String.join(", ", targets));
         }
         List<String> services = d.services().stream()
                 .filter(s -> s.volume().equals(volume))
                 .map(AutoService::name)
                 .toList();
         if (!services.isEmpty()) {
-            throw new Invalid("volume", volume, "one without auto-services; it has " + String.join(", ", services));
+            throw new Invalid("volume", volume, "a volume without auto-services; first remove " + String.join(", ", services));
         }
         return d.withVolumes(
                 d.volumes().stream().filter(v -> !v.name().equals(volume)).toList());

@@ -20,8 +20,9 @@ import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.Volume;
 
 /**
- * What was found on appliances' disks: as which volume it travels, what would take it along, and what a group's patterns match
- * that stays behind. Nothing travels that no operator named, by itself or by a pattern that was carried out.
+ * Classifies the storage discovered on the appliances: which volume it belongs to, which command would add it to a
+ * group, and what matches a group's patterns without being in the group. Storage fails over only if an operator added
+ * it, by name or by applying a pattern.
  */
 public final class DiscoveryRules {
     private DiscoveryRules() {}
@@ -127,23 +128,23 @@ public final class DiscoveryRules {
             GroupDefinition group, String holder, String self, FoundView found, List<SurveyView> surveys) {
         String name = found.name();
         if (name.startsWith(StorageView.MIRROR)) {
-            return "no group has it any more";
+            return "it no longer belongs to a group";
         }
         if (!found.against().isEmpty()) {
             return found.against();
         }
         if (!group.members().contains(self)) {
-            return self + " is no member of group " + group.name();
+            return self + " is not a member of group " + group.name();
         }
         if (group.members().size() > 2) {
-            return "group " + group.name() + " has " + group.members().size() + " members, and a mirror two sides";
+            return "group " + group.name() + " has " + group.members().size() + " members, but a mirrored volume supports only two";
         }
         if (!isOnAll(name) && !self.equals(holder)) {
-            return self + " alone has it, and does not serve group " + group.name();
+            return "it exists only on " + self + ", which is not the active appliance of group " + group.name();
         }
         if (!isName(name(name)) || group.volume(name(name)).isPresent()) {
             return "\"" + name(name) + "\" is "
-                    + (isName(name(name)) ? "another volume of the group" : "no volume's name") + ": "
+                    + (isName(name(name)) ? "already a volume of the group" : "not a valid volume name") + "; to choose a name, run: "
                     + take(group, "NAME", name);
         }
         Optional<String> unknown = group.members().stream()
@@ -151,11 +152,11 @@ public final class DiscoveryRules {
                 .findFirst();
         List<String> lacking = lacking(group, name, surveys);
         if (unknown.isPresent() || !lacking.isEmpty()) {
-            return unknown.orElseGet(() -> String.join(", ", lacking) + " does not have it: configure it there, too");
+            return unknown.orElseGet(() -> "it does not exist on " + String.join(", ", lacking) + "; configure it there too");
         }
         return group.members().stream()
                 .filter(member -> !member.equals(self) && !isOnAll(name) && has(member, name, surveys))
-                .map(member -> member + " has one of its own by that name; expected none")
+                .map(member -> "storage with the same name already exists on " + member)
                 .findFirst()
                 .orElse("");
     }
@@ -192,8 +193,8 @@ public final class DiscoveryRules {
     private static Optional<String> unknown(String member, String name, List<SurveyView> surveys) {
         Optional<StorageView> kind = kind(member, name, surveys);
         String trouble =
-                kind.map(StorageView::trouble).orElse("it does not say; is its agent running, and of this version?");
-        return trouble.isEmpty() ? Optional.empty() : Optional.of("what " + member + " has is not known: " + trouble);
+                kind.map(StorageView::trouble).orElse("no report received; check that its agent is running and is the same version");
+        return trouble.isEmpty() ? Optional.empty() : Optional.of("cannot list the storage on " + member + ": " + trouble);
     }
 
     /**
@@ -223,8 +224,8 @@ public final class DiscoveryRules {
             throw new Invalid(
                     "--" + kind(pattern).replace(":", ""),
                     pattern.substring(kind(pattern).length()),
-                    "a pattern of what is found here; that is "
-                            + (others.isEmpty() ? "none" : String.join(", ", others)) + "; see: sfo cdp found "
+                    "a pattern that matches storage on this appliance; found: "
+                            + (others.isEmpty() ? "none" : String.join(", ", others)) + "; for details, run: sfo cdp found "
                             + group.name());
         }
         List<TravelView> more = matching.stream()
@@ -241,7 +242,7 @@ public final class DiscoveryRules {
                     .anyMatch(other ->
                             !other.equals(one) && name(other.found().name()).equals(name(name)));
             String why = one.against().isEmpty() && alike
-                    ? "another one would be volume " + name(name) + ", too: " + take(group, "NAME", name)
+                    ? "another match would also be named " + name(name) + "; to choose a name, run: " + take(group, "NAME", name)
                     : one.against();
             if (!why.isEmpty()) {
                 against.add(cannot(Weight.BLOCKS, one, why));
@@ -259,8 +260,8 @@ public final class DiscoveryRules {
         return new Reason(
                 "NOT-LOOKED-AT",
                 Weight.WARNS,
-                "whether the patterns of group " + group + " match more than travels is not known: " + why,
-                "sfo cdp found " + group);
+                "cannot check for storage that matches the patterns of group " + group + " but is not in the group: " + why,
+                "run: sfo cdp found " + group);
     }
 
     /** Whether these patterns have to do with a kind of storage. */
@@ -273,7 +274,7 @@ public final class DiscoveryRules {
         return patterns.stream()
                 .map(DiscoveryRules::kind)
                 .distinct()
-                .map(kind -> new StorageView(kind, List.of(), "no answer in time; this host may be very busy"))
+                .map(kind -> new StorageView(kind, List.of(), "timed out; this host may be overloaded"))
                 .toList();
     }
 
@@ -310,9 +311,8 @@ public final class DiscoveryRules {
                             "LEFT-BEHIND",
                             Weight.WARNS,
                             name + " matches " + pattern + " of group " + group.name()
-                                    + ", and does not travel with it",
-                            take(group, isName(name(name)) ? name(name) : "NAME", name)
-                                    + "; or, if what matches is not to travel: sfo group set " + group.name()
+                                    + " but is not a volume of the group and will not fail over", "to add it, run: " + take(group, isName(name(name)) ? name(name) : "NAME", name)
+                                    + "; to remove the pattern instead, run: sfo group set " + group.name()
                                     + " --no-pattern " + quoted(pattern))));
             group.volumes().stream()
                     .map(volume -> volume.common().orElse(""))
@@ -320,8 +320,8 @@ public final class DiscoveryRules {
                     .forEach(name -> reasons.add(new Reason(
                             "NOT-FOUND",
                             Weight.WARNS,
-                            name + " travels with group " + group.name() + ", and is not found here",
-                            "sfo cdp found " + group.name())));
+                            name + " is a volume of group " + group.name() + " but was not found on this appliance",
+                            "run: sfo cdp found " + group.name())));
         }
         return reasons;
     }

@@ -8,8 +8,9 @@ import sfo.protocol.control.Views.DossierView;
 import sfo.protocol.control.Views.EvidenceView;
 
 /**
- * Whether an appliance is dead: the verdict on evidence, channel by channel. UNREACHABLE alone proves nothing; a power supply
- * that says it is off proves death as silence does, and one sign of life outweighs both.
+ * Builds the liveness report: decides from each channel's evidence whether an appliance is down. UNREACHABLE alone
+ * proves nothing. A fence device that reports the power as off proves that the appliance is down, as does silence on a
+ * working channel. A single response outweighs both.
  */
 public final class DossierRules {
     /** Longer than the tries of an agent and its mirrors to reach this appliance are apart. */
@@ -76,7 +77,7 @@ public final class DossierRules {
         all.add(new EvidenceView(
                 "other members",
                 lives ? "ALIVE" : "PROVES_NOTHING",
-                "they heard it within the last " + (age.toSeconds() + 1) + " s"));
+                "they received a message from it within the last " + (age.toSeconds() + 1) + " s"));
         return List.copyOf(all);
     }
 
@@ -110,7 +111,7 @@ public final class DossierRules {
     /** Why the silence of a channel proves nothing; empty if it does. */
     private static Optional<String> flaw(Probe probe, List<Probe> witnesses) {
         if (probe.device().isEmpty()) {
-            return Optional.of("no NIC of this appliance leads there");
+            return Optional.of("no NIC of this appliance has a route to that address");
         }
         if (!probe.carrier()) {
             return Optional.of("NIC " + probe.device().get() + " has no carrier");
@@ -120,6 +121,6 @@ public final class DossierRules {
         return proved
                 ? Optional.empty()
                 : Optional.of(
-                        "no witness answered through NIC " + probe.device().get() + " just now");
+                        "no witness responded on NIC " + probe.device().get() + ", so the NIC may not be working");
     }
 }

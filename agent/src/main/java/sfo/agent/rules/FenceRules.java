@@ -6,7 +6,7 @@ import sfo.protocol.control.Views.EvidenceView;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 
-/** What a fence device is good for, and what the word of one proves. */
+/** Decides which objections to a failover fencing removes, and what a fence device's report proves. */
 public final class FenceRules {
     private static final List<String> DOUBTS = List.of("DEATH-UNPROVED", "LEASE-UNKNOWN", "DISK-UNGUARDED");
     private static final List<String> LIFE = List.of("PEER-ALIVE", "ADDRESS-ANSWERS");
@@ -35,7 +35,7 @@ public final class FenceRules {
                                 r.code(),
                                 r.weight(),
                                 r.text(),
-                                "to have it switched off all the same: sfo failover " + group + " --fence")
+                                "to fence the appliance even though it still responds, run: sfo failover " + group + " --fence")
                         : r)
                 .toList();
     }
@@ -47,9 +47,8 @@ public final class FenceRules {
                         ? new Reason(
                                 r.code(),
                                 r.weight(),
-                                r.text() + "; yet " + agent + " says that it is off",
-                                "look whether that device switches another one: its options are in the settings of this"
-                                        + " appliance")
+                                r.text() + "; however, " + agent + " reports that the appliance is powered off",
+                                "check in this appliance's settings that the fence device controls the correct appliance")
                         : r)
                 .toList();
     }
@@ -66,14 +65,14 @@ public final class FenceRules {
             return Optional.of(new Reason(
                     "FENCE-SILENT",
                     Weight.BLOCKS,
-                    "the fence device of " + appliance + " does not answer: " + detail,
-                    "look at its entry in the settings of this appliance, and at: sfo plugin list"));
+                    "the fence device of " + appliance + " is not responding: " + detail,
+                    "check the fence entry in this appliance's settings, and run: sfo plugin list"));
         }
         return off.filter(is -> is && lives)
                 .map(wrong -> new Reason(
                         "FENCE-WRONG",
                         Weight.BLOCKS,
-                        agent + " says that " + appliance + " is off, and it is heard: " + detail,
-                        "correct its entry in the settings of this appliance: the device switches another one"));
+                        agent + " reports that " + appliance + " is powered off, but " + appliance + " is still responding: " + detail,
+                        "correct the fence entry in this appliance's settings: the device controls a different machine"));
     }
 }

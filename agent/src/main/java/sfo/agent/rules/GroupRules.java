@@ -15,7 +15,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.peer.Hello;
 
-/** What a member of a group concludes from what it remembers and what a peer says. */
+/** The conclusions that a group member draws from its stored state and a peer's message. */
 public final class GroupRules {
     private GroupRules() {}
 
@@ -198,8 +198,8 @@ public final class GroupRules {
                 "DISK-UNGUARDED",
                 Reason.Weight.BLOCKS,
                 String.join(", ", silent)
-                        + " says nothing, and may have a disk of the group mounted that this appliance reaches too",
-                "if you know that it is off: sfo resume " + group.name() + " --reason \"REASON\""));
+                        + " is not responding and may still have a shared disk of the group mounted",
+                "if you have verified that " + String.join(", ", silent) + " is powered off, run: sfo resume " + group.name() + " --reason \"REASON\""));
     }
 
     /**
@@ -216,9 +216,9 @@ public final class GroupRules {
                         "HELD-ELSEWHERE",
                         Reason.Weight.BLOCKS,
                         its.servedHere()
-                                ? member + " says that it serves the group"
-                                : member + " knows of claim " + its.claim().tag() + ", not of " + mine.tag(),
-                        "sfo status " + its.group() + " on " + member));
+                                ? member + " reports that it is serving the group"
+                                : member + " reports claim " + its.claim().tag() + ", but this appliance has claim " + mine.tag(),
+                        "on " + member + ", run: sfo status " + its.group()));
             }
         });
         return reasons;

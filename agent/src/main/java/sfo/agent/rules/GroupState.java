@@ -13,22 +13,22 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 
 /**
- * What one appliance remembers of one group.
+ * One appliance's stored state for one group.
  *
- * @param claim the highest known
- * @param conflict another claim of the same generation, until an operator resolved it
- * @param servingSaga the saga whose steps hold here, while this appliance serves the group
- * @param servingBoot the boot identity in which it began
- * @param openOperation the saga that is under way
- * @param lastSigns by appliance, its last sign of life before it fell silent
- * @param deaths by appliance, when it was dead as far as every channel tells, the last time that it was looked at
- * @param abstained since when this appliance may have forgotten claims, the last time that it did
- * @param abstains whether that is so still
- * @param leased the last claim whose holder is known to pass frames only while it is confirmed
- * @param overridden why an operator had it claimed or changed by an override, until that is acknowledged
- * @param unmirrored volumes that an operator wants no mirror of while this appliance serves them
+ * @param claim the highest known claim
+ * @param conflict another claim of the same generation, until an operator resolves it
+ * @param servingSaga the saga whose steps are in effect here, while this appliance serves the group
+ * @param servingBoot the identity of the boot in which that saga began
+ * @param openOperation the saga that is in progress
+ * @param lastSigns by appliance, its last response before it stopped responding
+ * @param deaths by appliance, when every channel showed it to be down, as of the last probe
+ * @param abstained the start of the most recent period in which this appliance may have lost claims
+ * @param abstains whether that period is still going on
+ * @param leased the last claim whose appliance is known to pass frames only while its claim is confirmed
+ * @param overridden the operator's reason for claiming or changing the group by override, until it is acknowledged
+ * @param unmirrored volumes for which an operator disabled mirroring while this appliance serves them
  * @param skipped resources that an operator wants left offline until the group moves
- * @param returnsTo whom the claim is given back to if the open operation comes to nothing
+ * @param returnsTo the appliance that gets the claim back if the open operation fails
  * @param operations ids of all sagas, oldest first
  */
 public record GroupState(

@@ -12,7 +12,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Reason;
 
-/** How a group is shown. */
+/** Builds the status view of a group. */
 public final class GroupViews {
     /** The code of a share, LUN or service that is not served while the rest of its group is. */
     public static final String OFFLINE = "RESOURCE-OFFLINE";
@@ -71,8 +71,8 @@ public final class GroupViews {
                 .ifPresent(why -> reasons.add(new Reason(
                         "OVERRIDDEN",
                         Reason.Weight.WARNS,
-                        "on " + self + " an operator overrode what stood in the way: " + why,
-                        "once whatever came of that is seen to: sfo resolve " + definition.name())));
+                        "an operator overrode safety checks on " + self + ": " + why,
+                        "after dealing with any consequences, run: sfo resolve " + definition.name())));
         Optional<Views.SagaView> operation = k.state().openOperation().isPresent()
                 ? k.saga().filter(s -> s.opened().isPresent()).map(SagaViews::view)
                 : Optional.empty();
@@ -84,9 +84,9 @@ public final class GroupViews {
                 // on its way back it has let go, or is about to
                 holds && k.state().openOperation().isEmpty(),
                 lost(k)
-                        ? "for an operator's word: the journal was repaired and lacks what "
+                        ? "for an operator: the journal was repaired and has no record of operation "
                                 + k.state().openOperation().orElseThrow()
-                                + " did; a boot of this appliance takes down whatever it left, then: sfo resolve "
+                                + "; reboot this appliance to clear anything the operation left behind, then run: sfo resolve "
                                 + definition.name()
                         : k.waiting(),
                 k.mirrors(),

@@ -16,7 +16,7 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
 import sfo.protocol.model.Share;
 
-/** Which shares of other servers a group takes, once their files are on its volumes, and as what. */
+/** Decides which shares of another server a group imports, and how, once their files are on the group's volumes. */
 public final class ImportRules {
     /**
      * What was below a folder of the former server lies on a volume now.
@@ -62,11 +62,11 @@ public final class ImportRules {
                         throw new Invalid(
                                 "path",
                                 found.path(),
-                                "its files in folder " + share.path() + " of volume " + share.volume()
-                                        + ": copy them there first, or say where they are with --root");
+                                "the share's files in directory " + share.path() + " of volume " + share.volume()
+                                        + "; copy them there first, or specify their location with --root");
                     }
                     if (!names.add(key(share.as(1)))) {
-                        throw new Invalid("name", share.name(), "one that no " + share.protocol() + " share has yet");
+                        throw new Invalid("name", share.name(), "a name that no other " + share.protocol() + " share uses");
                     }
                     taken.add(new Import.Taken(found.file(), found.path(), share, found.lost(), warnings.of(found)));
                 } catch (Invalid e) {
@@ -89,7 +89,7 @@ public final class ImportRules {
                 .orElseThrow(() -> new Invalid(
                         "path",
                         found.path(),
-                        "one that lies on a volume: say on which, such as --root /"
+                        "a path on a volume; map it to one, for example with --root /"
                                 + found.path().substring(1).replaceFirst("/?[^/]*$", "") + "=VOLUME"));
         String below = found.path().substring(root.old().length()).replaceFirst("^/", "");
         String path =
@@ -98,9 +98,7 @@ public final class ImportRules {
             throw new Invalid(
                     "path",
                     found.path(),
-                    "a folder of volume " + root.volume()
-                            + ", whose root has files of the group's own: with the data in"
-                            + " one, such as data, add --root " + found.path() + "=" + root.volume() + ":data");
+                    "a subdirectory of volume " + root.volume() + ", because the volume's root holds the group's internal files; move the data into a subdirectory such as data, and add --root " + found.path() + "=" + root.volume() + ":data");
         }
         Requests.NewShare share = new Requests.NewShare(
                 found.protocol() == Share.Protocol.SMB ? found.name() : name(found, below),

@@ -9,7 +9,10 @@ import java.util.Objects;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** What differs between two JSON values, a line each: {@code groups[media].shares[films].readOnly: false -> true}. */
+/**
+ * Lists the differences between two JSON values, one per line: {@code groups[media].shares[films].readOnly: false ->
+ * true}.
+ */
 public final class JsonDiff {
     private static final int SHOWN = 80;
 
@@ -45,7 +48,7 @@ public final class JsonDiff {
             compare(below, left.get(key), right.get(key), lines);
         }
         if (lines.size() == found) {
-            lines.add("  " + path + ": in another order");
+            lines.add("  " + path + ": order changed");
         }
     }
 

@@ -14,9 +14,10 @@ import sfo.protocol.model.Lease;
 import sfo.protocol.peer.GroupMessage.Beat;
 
 /**
- * The isolation lease: how long a holder may pass frames, and how long the others wait before they claim. Both count from
- * the same heartbeat of the holder: the holder from the moment in which it sent it, a voter from the later one in which it
- * heard it. Each by its own monotonic clock, so that neither a delay on the way nor a clock that is set can bring them nearer.
+ * The isolation lease: how long the active appliance may pass frames, and how long the others wait before they claim
+ * the group. Both periods start at the same heartbeat: the active appliance counts from when it sent the heartbeat, and
+ * a voter from the later moment when it received it. Each uses its own monotonic clock, so neither network delay nor a
+ * clock change can narrow the gap between them.
  */
 public final class LeaseRules {
     private LeaseRules() {}

@@ -9,8 +9,9 @@ import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
 /**
- * What follows from a look at what a holder serves: a server that ended leaves its address answering for nothing (I6), so
- * it is started again. An interface that was lost with its NIC is restored. Nothing else is touched without an operator.
+ * Decides what to repair after the active appliance probes its resources. A server that has exited leaves the failover
+ * IP answering without a service behind it (I6), so it is restarted. An interface that was lost with its NIC is
+ * restored. Anything else is left to an operator.
  */
 public final class LookRules {
     private LookRules() {}

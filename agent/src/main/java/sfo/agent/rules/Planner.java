@@ -25,8 +25,8 @@ import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
 /**
- * The one plan of this product: make {@code appliance} serve a group under a claim. A start, a failover, a resume and the
- * far side of an undo differ only in what they are given.
+ * Builds the product's only kind of plan: make {@code appliance} serve a group under a claim. A start, a failover, a
+ * resume and the receiving side of an undo differ only in their inputs.
  */
 public final class Planner {
     private Planner() {}

@@ -22,7 +22,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.Volume;
 
-/** Every reason why a failover to this appliance would be refused or lossy now. */
+/** Finds every reason why a failover to this appliance would currently be refused or lose data. */
 public final class ReadinessRules {
     /** A primary that lost its replica without a word acknowledges nothing for longer than this before it goes on alone. */
     public static final Duration STALLS = Duration.ofSeconds(3);
@@ -72,8 +72,8 @@ public final class ReadinessRules {
                 .ifPresent(flaw -> reasons.add(new Reason(
                         "NO-BACKUP",
                         Weight.BLOCKS,
-                        "no good config backup of " + in.from() + " is kept here: " + flaw,
-                        "sfo backup verify; on " + in.from() + " (when it is back): sfo backup now")));
+                        "this appliance has no valid config backup of " + in.from() + ": " + flaw,
+                        "run: sfo backup verify; when " + in.from() + " is back online, on " + in.from() + ", run: sfo backup now")));
         for (Volume volume : in.group().volumes()) {
             reasons.addAll(mirror(in, volume));
             if (volume.mirrorsAsynchronously()) {
@@ -87,7 +87,7 @@ public final class ReadinessRules {
             reasons.add(new Reason(
                     AT_BOOT,
                     Weight.BLOCKS,
-                    "this host starts by itself what travels with the group: " + line,
+                    "this host is configured to start a resource of the group at boot: " + line,
                     "remove or disable that line"));
         }
         return reasons;
@@ -101,10 +101,10 @@ public final class ReadinessRules {
                 reasons.add(new Reason(
                         "NIC-MISSING",
                         Weight.BLOCKS,
-                        "interface " + slot.slot() + " goes on NIC " + (nic == null ? "(none named)" : nic.device())
-                                + " of " + appliance + ", which is not there; there are "
+                        "interface " + slot.slot() + " requires NIC " + (nic == null ? "(none specified)" : nic.device())
+                                + " of " + appliance + ", which does not exist; available NICs: "
                                 + String.join(", ", devices),
-                        "sfo group show " + group.name()));
+                        "to see the configured NICs, run: sfo group show " + group.name()));
             }
         }
         return reasons;
@@ -124,8 +124,8 @@ public final class ReadinessRules {
                         .flatMap(slot -> slot.addresses().stream())
                         .anyMatch(address -> own.startsWith(address.host() + "/"))) {
                     reasons.add(taken(
-                            "the failover address " + own + " is in use by this appliance itself, on " + nic.device(),
-                            "ip addr del " + own + " dev " + nic.device()));
+                            "the failover address " + own + " is already configured on this host, on " + nic.device(),
+                            "run: ip addr del " + own + " dev " + nic.device()));
                 }
             }
         }
@@ -134,10 +134,10 @@ public final class ReadinessRules {
 
     private static List<Reason> mirror(Input in, Volume volume) {
         MirrorState state = in.mirrors().get(volume.name());
-        String check = "sfo cdp show " + in.group().name() + "/" + volume.name();
+        String check = "for details, run: sfo cdp show " + in.group().name() + "/" + volume.name();
         if (state == null) {
             return List.of(new Reason(
-                    "MIRROR-MISSING", Weight.BLOCKS, "nothing is known here of volume " + volume.name(), check));
+                    "MIRROR-MISSING", Weight.BLOCKS, "this appliance has no record of volume " + volume.name(), check));
         }
         if (volume.shared().isPresent() && state.sync() != Sync.FAILED && !ReplicaRules.isMissing(state)) {
             return List.of(); // one disk, which is never behind
@@ -152,7 +152,7 @@ public final class ReadinessRules {
                 List.of(new Reason(
                         "MIRROR-UNFIT",
                         Weight.BLOCKS,
-                        "the replica of volume " + volume.name() + " here is " + state.sync() + " since " + since(state)
+                        "the local replica of volume " + volume.name() + " is not usable: it has been " + state.sync() + " since " + since(state)
                                 + (state.detail().isEmpty() ? "" : " (" + state.detail() + ")"),
                         ReplicaRules.unusable(in.self(), state)
                                 .map(Reason::mend)
@@ -181,13 +181,12 @@ public final class ReadinessRules {
         return Optional.of(new Reason(
                 "REPLICAS-APART",
                 Weight.LOSSY,
-                "the replicas here are not of one instant: "
+                "the local replicas are not crash-consistent with each other: "
                         + ends.entrySet().stream()
-                                .map(end -> end.getKey() + " is of " + end.getValue())
+                                .map(end -> end.getKey() + " dates from " + end.getValue())
                                 .collect(Collectors.joining(", "))
-                        + "; what lies on several of them, as a database's log and tables do, may not fit together",
-                "to go on with what is here: sfo failover " + in.group().name() + " --accept-loss; then check what lies"
-                        + " on several volumes"));
+                        + "; data that spans volumes, such as a database's log and tables, may be inconsistent",
+                "to fail over with the local data, run: sfo failover " + in.group().name() + " --accept-loss; then check the data that spans volumes"));
     }
 
     /** Until when it has what its primary had; empty if it is not whole. */
@@ -204,9 +203,8 @@ public final class ReadinessRules {
         return List.of(new Reason(
                 state.sync() == Sync.REPLICATING ? BY_SNAPSHOTS : BEHIND,
                 Weight.LOSSY,
-                "volume " + volume.name() + " is here as it was at " + since(state)
-                        + ", by the last snapshot of it: what was written on " + in.from() + " after that is not here",
-                "to go on with what is here: sfo failover " + in.group().name() + " --accept-loss; the rest is kept on "
+                "the local replica of volume " + volume.name() + " is the snapshot taken at " + since(state) + ": later writes on " + in.from() + " are missing",
+                "to fail over with the local data, run: sfo failover " + in.group().name() + " --accept-loss; the missing writes are saved as a split-brain copy on "
                         + in.from() + " when it returns"));
     }
 
@@ -215,8 +213,7 @@ public final class ReadinessRules {
         return new Reason(
                 BEHIND,
                 Weight.LOSSY,
-                "volume " + volume.name() + " went on at " + in.from() + " without this replica since " + since(alone),
-                "sfo failover " + in.group().name() + " --accept-loss");
+                "the local replica of volume " + volume.name() + " is out of date: the primary on " + in.from() + " has been standalone since " + since(alone), "to fail over and lose the writes since then, run: sfo failover " + in.group().name() + " --accept-loss");
     }
 
     /** A replica may take up to DRBD's ping-int to notice that its link is broken, and its primary may have told so before. */
@@ -246,11 +243,11 @@ public final class ReadinessRules {
         return List.of(new Reason(
                 BEHIND,
                 Weight.LOSSY,
-                "the replica of volume " + volume.name() + " here may be behind since " + since(state) + ": "
-                        + in.from() + " was last heard at "
+                "the local replica of volume " + volume.name() + " may be missing writes since " + since(state) + ": "
+                        + in.from() + " last responded at "
                         + in.lastSign().map(Instant::toString).orElse("an unknown time")
-                        + (saidAlone ? ", and went on alone" : ", and that it died then is not proved"),
-                "look at it with " + check + "; to go on with what is here: sfo failover "
+                        + (saidAlone ? " and had continued standalone" : ", and there is no proof that it stopped when replication did"),
+                check + "; to fail over with the local data, run: sfo failover "
                         + in.group().name() + " --accept-loss"));
     }
 
@@ -284,12 +281,9 @@ public final class ReadinessRules {
                 reasons.add(new Reason(
                         "DISK-UNGUARDED",
                         Weight.BLOCKS,
-                        "volume " + volume.name() + " is on "
-                                + volume.shared().orElseThrow() + ", which " + dossier.appliance()
-                                + " reaches too: silence does not prove that it writes nothing there, and nothing keeps it"
-                                + " from that: " + why,
+                        "volume " + volume.name() + " is on " + volume.shared().orElseThrow() + ", which is shared with " + dossier.appliance() + "; an unresponsive appliance may still be writing, and nothing blocks its writes: " + why,
                         "add fence { agent = … } to the entry of " + dossier.appliance()
-                                + " in the settings of this appliance, or, if you know that it is off: sfo failover "
+                                + " in this appliance's settings; or, if you have verified that " + dossier.appliance() + " is powered off, run: sfo failover "
                                 + group.name() + " --override \"REASON\""));
             }
         }
@@ -300,16 +294,16 @@ public final class ReadinessRules {
                         address ? "ADDRESS-ANSWERS" : "PEER-ALIVE",
                         Weight.BLOCKS,
                         evidence.channel() + ": " + evidence.detail(),
-                        "power " + dossier.appliance() + " off, then: sfo failover " + group.name()));
+                        "power off " + dossier.appliance() + ", then run: sfo failover " + group.name()));
             }
         }
         if (dossier.verdict().equals("UNKNOWN")) {
             reasons.add(new Reason(
                     "DEATH-UNPROVED",
                     Weight.BLOCKS,
-                    "no channel proves that " + dossier.appliance() + " is dead: see the evidence",
-                    "check this appliance's own cables, or, if you know that " + dossier.appliance()
-                            + " is off: sfo failover " + group.name() + " --override \"REASON\""));
+                    "cannot confirm that " + dossier.appliance() + " is down: no probe in the liveness report is conclusive",
+                    "check this appliance's network cables; or, if you have verified that " + dossier.appliance()
+                            + " is powered off, run: sfo failover " + group.name() + " --override \"REASON\""));
         }
         return reasons;
     }

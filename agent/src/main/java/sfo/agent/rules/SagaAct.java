@@ -4,7 +4,7 @@ import java.util.List;
 import sfo.protocol.events.SagaEvent;
 import sfo.protocol.plan.Step;
 
-/** What a saga does, in order, once the events of the same decision are stored. */
+/** The effects that a saga performs, in order, after the events of the same decision are stored. */
 public sealed interface SagaAct {
     /** Inspect every step's resource; {@link SagaInput.CheckpointTaken} answers. */
     record TakeCheckpoint() implements SagaAct {}

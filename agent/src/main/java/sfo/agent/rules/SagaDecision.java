@@ -4,10 +4,10 @@ import java.util.List;
 import sfo.protocol.events.SagaEvent;
 
 /**
- * What follows from an input.
+ * The result of a saga's input.
  *
- * @param events to be stored as a whole
- * @param state with them
- * @param acts to be done once they are stored
+ * @param events to be stored atomically
+ * @param state the state after those events
+ * @param acts effects to perform after the events are stored
  */
 public record SagaDecision(List<SagaEvent> events, SagaState state, List<SagaAct> acts) {}

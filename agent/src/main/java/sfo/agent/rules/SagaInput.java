@@ -10,7 +10,7 @@ import sfo.protocol.model.Target;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Plan;
 
-/** What comes in to a saga. An {@code error} is empty if all went well. */
+/** An input to a saga. An {@code error} is empty on success. */
 public sealed interface SagaInput {
     /** Begin; the event's ordinal is 1. */
     record Open(SagaEvent.Opened event) implements SagaInput {}

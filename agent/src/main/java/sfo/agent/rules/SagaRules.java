@@ -100,7 +100,7 @@ public final class SagaRules {
             }
         } else if (input instanceof SagaInput.AdjustPrepared in) {
             boolean serves = state.ended().isPresent() && !state.back() && !released;
-            String error = serves ? in.error() : "it is no longer served here";
+            String error = serves ? in.error() : "this appliance no longer serves the group";
             boolean changes =
                     serves && !Adjustment.between(state.plan(), in.plan()).isNothing();
             if (error.isEmpty() && changes) {
@@ -163,7 +163,7 @@ public final class SagaRules {
                 t.act(new SagaAct.AdjustBack("the agent was restarted"));
             } else {
                 // the host forgot all of it; to make the former plan hold would be to serve without being confirmed
-                t.store(n -> new SagaEvent.AdjustEnded(n, false, "this appliance booted again", t.now()));
+                t.store(n -> new SagaEvent.AdjustEnded(n, false, "this appliance rebooted", t.now()));
             }
         }
         t.act(new SagaAct.TellMoved());
@@ -181,7 +181,7 @@ public final class SagaRules {
             state.marked(Mark.UNDOING).forEach(step -> t.act(new SagaAct.Revert(step, 0)));
             // first, so that it shows what was under way then
             if (!state.back()) {
-                t.turnBack("this appliance booted again while it was under way");
+                t.turnBack("this appliance rebooted during the operation");
             }
             cutOff(t);
             t.advance();
@@ -196,11 +196,10 @@ public final class SagaRules {
     private static List<String> notKnown(SagaState state) {
         List<String> items = new ArrayList<>();
         items.add(
-                "the journal was repaired and may lack what this operation did last: a boot of this appliance takes down"
-                        + " whatever it left");
+                "the journal was repaired and may be missing the last steps of this operation; reboot this appliance to clear anything the operation left behind");
         for (Step step : state.plan().steps()) {
             if (!step.resource().isProof() && state.mark(step) != Mark.UNDONE) {
-                items.add(step.resource().title() + ": " + state.mark(step).word() + ", as far as the journal tells");
+                items.add(step.resource().title() + ": " + state.mark(step).word() + ", according to the journal");
             }
         }
         return List.copyOf(items);
@@ -213,7 +212,7 @@ public final class SagaRules {
         }
         if (!in.missing().isEmpty() || state.back()) {
             if (!state.back()) {
-                t.turnBack(in.missing() + " no longer holds after a restart of the agent");
+                t.turnBack(in.missing() + " was no longer in place after the agent restarted");
             }
             cutOff(t);
         } else {
@@ -226,7 +225,7 @@ public final class SagaRules {
     /** What an agent that is gone was doing: on the way back nobody waits for it, the inverse ends what is left of it. */
     private static void cutOff(SagaTurn t) {
         for (Step step : t.state().marked(Mark.INTENDED)) {
-            t.store(n -> new SagaEvent.StepFailed(n, step.id(), "cut off as the agent was restarted", 0, t.now()));
+            t.store(n -> new SagaEvent.StepFailed(n, step.id(), "interrupted by an agent restart", 0, t.now()));
         }
     }
 
@@ -259,7 +258,7 @@ public final class SagaRules {
         for (Step step : state.marked(Mark.WAITING)) {
             if (step.after().stream().allMatch(id -> isOver(state, id))) {
                 boolean late = step.phase() == Phase.OPEN && state.needsPermit() && !mayOpen;
-                acts.add(late ? new Act.Fail(step, "the permit ran out before it could open") : new Act.Do(step));
+                acts.add(late ? new Act.Fail(step, "the handover permit expired before the interface could be opened") : new Act.Do(step));
             }
         }
         if (acts.isEmpty() && !underWay) {
@@ -267,7 +266,7 @@ public final class SagaRules {
             acts.add(
                     never.isEmpty()
                             ? new Act.End(Outcome.DONE, List.of())
-                            : new Act.TurnBack(never.get(0).resource().title() + ": waits for a step that never ends"));
+                            : new Act.TurnBack(never.get(0).resource().title() + ": depends on a step that cannot complete"));
         }
         return acts;
     }
@@ -297,7 +296,7 @@ public final class SagaRules {
                     .noneMatch(later -> later.after().contains(step.id()) && touched(state, later))) {
                 acts.add(new Act.Undo(step));
             } else {
-                kept.add(step.resource().title() + ": kept, because of what needs it");
+                kept.add(step.resource().title() + ": left in place because another resource depends on it");
             }
         }
         if (!acts.isEmpty() || underWay) {
@@ -305,7 +304,7 @@ public final class SagaRules {
         }
         boolean handsOver = state.undo().isPresent() && state.handOver().isEmpty();
         if (!stuck.isEmpty() && handsOver && !released) {
-            return List.of(new Act.GiveUpUndo("could not be taken down: " + String.join("; ", stuck)));
+            return List.of(new Act.GiveUpUndo("failed to stop resources: " + String.join("; ", stuck)));
         } else if (!stuck.isEmpty()) {
             stuck.addAll(kept);
             return List.of(new Act.End(Outcome.NEEDS_ATTENTION, stuck));

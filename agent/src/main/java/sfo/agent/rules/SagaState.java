@@ -12,15 +12,16 @@ import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
 /**
- * What a saga's events add up to.
+ * A saga's state, derived from its events.
  *
- * @param before by step id, the checkpoint; empty before it was made
- * @param marks by step id; a step that is missing waits
- * @param notes by step id, the last error
- * @param millis by step id, how long its last act took
- * @param attempts by step id, how often its inverse failed
- * @param back whether inverses are replayed
- * @param wasOpen whether an interface was open, or may have been, when it turned back: clients may have written
+ * @param before the checkpoint, by step id; empty until it is taken
+ * @param marks each step's status, by step id; a step without an entry is waiting
+ * @param notes the last error, by step id
+ * @param millis the duration of the step's last action, by step id
+ * @param attempts how often the step's inverse failed, by step id
+ * @param back whether the saga is running the inverses
+ * @param wasOpen whether an interface was, or may have been, open when the saga turned back, so that clients may have
+ *     written data
  */
 public record SagaState(
         long ordinal,
@@ -194,7 +195,7 @@ public record SagaState(
         SagaState doubtful = this;
         for (Step step : opened.map(o -> o.plan().steps()).orElse(List.of())) {
             if (mark(step) != Mark.DONE && mark(step) != Mark.UNDONE) {
-                doubtful = doubtful.mark(step.id(), Mark.FAILED, "the journal lacks what became of it", 0, 0);
+                doubtful = doubtful.mark(step.id(), Mark.FAILED, "the journal has no record of this step's result", 0, 0);
             }
         }
         return doubtful;

@@ -7,7 +7,7 @@ import java.util.function.LongFunction;
 import sfo.agent.rules.SagaRules.Act;
 import sfo.protocol.events.SagaEvent;
 
-/** One decision of a saga in the making. */
+/** Collects the events and effects of one saga decision. */
 final class SagaTurn {
     private final boolean mayOpen;
     private final boolean released;

@@ -7,7 +7,7 @@ import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 
-/** Whether both sides of a mirror are equal, by checksums of pieces of them that clients may write to meanwhile. */
+/** Compares the two replicas of a mirror by block checksums, while clients may be writing to them. */
 public final class SidesRules {
     /** Different ones after which no more are looked for. */
     public static final int ENOUGH = 20;
@@ -57,9 +57,8 @@ public final class SidesRules {
     /** @param different byte offsets of pieces, in order */
     public static String damage(String volume, String here, String there, List<Long> different) {
         String at = different.stream().limit(5).map(String::valueOf).collect(Collectors.joining(", "));
-        return "volume " + volume + " is not the same on " + here + " and " + there + ": "
-                + (different.size() < ENOUGH ? "" : "at least ") + different.size() + " pieces differ, at byte " + at
-                + (different.size() > 5 ? ", …" : "") + "; if " + here
-                + " is right, which its file system's own check tells: sfo cdp resync " + volume;
+        return "volume " + volume + " differs between " + here + " and " + there + ": "
+                + (different.size() < ENOUGH ? "" : "at least ") + different.size() + " blocks differ, at byte " + at
+                + (different.size() > 5 ? ", …" : "") + "; if a file system check shows that the data on " + here + " is correct, run: sfo cdp resync " + volume;
     }
 }

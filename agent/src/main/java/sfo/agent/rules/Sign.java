@@ -6,10 +6,11 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A sign of life.
+ * A response from an appliance.
  *
- * @param at by the wall clock as it went then: for people, and beside what else was recorded by it
- * @param nanos by the monotonic clock of this agent, which alone tells its age: a wall clock may have been set since
+ * @param at the wall-clock time, for display and for comparison with other recorded times
+ * @param nanos the time on this agent's monotonic clock; only this gives the age, because the wall clock may have been
+ *     changed since
  */
 public record Sign(Instant at, long nanos) {
     public static Optional<Sign> last(Stream<Sign> signs) {

@@ -43,7 +43,7 @@ public final class SurveyRules {
         asked.stream()
                 .filter(member ->
                         surveys.stream().noneMatch(survey -> survey.appliance().equals(member)))
-                .forEach(member -> reasons.add(HostRules.incomplete(member, "its agent did not answer in time")));
+                .forEach(member -> reasons.add(HostRules.incomplete(member, "its agent did not respond in time")));
         if (active) {
             reasons.addAll(ReplicaRules.unusable(group.volumes(), known.replicas()));
             reasons.addAll(SkipRules.reasons(group.name(), known.state().skipped()));

@@ -12,7 +12,7 @@ import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Lun;
 
-/** Which iSCSI targets make sense in a group, and how they change. A change that does not is an {@link Invalid}. */
+/** Validates and changes a group's iSCSI targets. An invalid change throws {@link Invalid}. */
 public final class TargetRules {
     private TargetRules() {}
 
@@ -23,7 +23,7 @@ public final class TargetRules {
      */
     public static IscsiTarget made(GroupDefinition d, Requests.NewTarget n, Supplier<String> serials) {
         if (n.luns().isEmpty()) {
-            throw new Invalid("size", "", "one for each disk of target " + n.name());
+            throw new Invalid("size", "", "a size for each LUN of target " + n.name());
         }
         int id = d.targets().stream().mapToInt(IscsiTarget::id).max().orElse(0) + 1;
         IscsiTarget target = new IscsiTarget(
@@ -43,8 +43,7 @@ public final class TargetRules {
             throw new Invalid(
                     "clients of target " + target.name(),
                     String.join(", ", target.clients()),
-                    "initiators' names: the kernel, which serves group " + d.name()
-                            + ", tells them apart by nothing else");
+                    "initiator names instead: group " + d.name() + " uses the kernel's iSCSI target, which cannot restrict access by address");
         }
         return target;
     }
@@ -62,12 +61,12 @@ public final class TargetRules {
                 .toList();
         List<Lun> luns = added(d, was.name(), kept, c.added(), serials);
         if (luns.isEmpty()) {
-            throw new Invalid("LUN", numbers(was), "at least one that stays; to take them all: sfo target destroy");
+            throw new Invalid("LUN", numbers(was), "at least one LUN to remain; to remove the whole target, run: sfo target destroy");
         }
         Optional<String> user =
                 c.chap().map(chap -> chap.map(Requests.Chap::user)).orElse(was.chapUser());
         if (c.chap().flatMap(chap -> chap).isPresent() && user.equals(was.chapUser())) {
-            throw new Invalid("CHAP user", user.get(), "another one than before, for another secret");
+            throw new Invalid("CHAP user", user.get(), "a new user name; changing the secret requires a different user");
         }
         user.ifPresent(name -> freeUser(d, was.name(), name));
         return admitting(
@@ -99,11 +98,11 @@ public final class TargetRules {
     private static void free(GroupDefinition d, IscsiTarget target) {
         for (IscsiTarget other : d.targets()) {
             if (other.name().equals(target.name())) {
-                throw new Invalid("target", target.name(), "a name that group " + d.name() + " does not have yet");
+                throw new Invalid("target", target.name(), "a name that group " + d.name() + " does not already use");
             }
             if (other.iqn().equals(target.iqn())) {
                 throw new Invalid(
-                        "IQN", target.iqn(), "one that is not target " + other.name() + "'s; give another: --iqn");
+                        "IQN", target.iqn(), "an IQN that target " + other.name() + " does not already use; specify another with --iqn");
             }
             if (other.id() == target.id()) {
                 throw meanwhile(target.name());
@@ -116,13 +115,13 @@ public final class TargetRules {
     private static void freeUser(GroupDefinition d, String target, String user) {
         for (IscsiTarget other : d.targets()) {
             if (!other.name().equals(target) && other.chapUser().equals(Optional.of(user))) {
-                throw new Invalid("CHAP user", user, "one that is not target " + other.name() + "'s");
+                throw new Invalid("CHAP user", user, "a user that target " + other.name() + " does not already use");
             }
         }
     }
 
     private static Invalid meanwhile(String target) {
-        return new Invalid("target", target, "a group that nobody else changes meanwhile; type it again");
+        return new Invalid("target", target, "no concurrent change to the group; run the command again");
     }
 
     public static GroupDefinition with(GroupDefinition d, IscsiTarget made) {
@@ -154,7 +153,7 @@ public final class TargetRules {
                         "target",
                         name,
                         d.targets().isEmpty()
-                                ? "a target of group " + d.name() + "; it has none yet: sfo target create"
+                                ? "a target of group " + d.name() + ", which has none; to create one, run: sfo target create"
                                 : "one of "
                                         + d.targets().stream()
                                                 .map(IscsiTarget::name)

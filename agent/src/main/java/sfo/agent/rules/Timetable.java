@@ -18,7 +18,7 @@ import java.util.Set;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Invalid;
 
-/** Which auto-services an appliance starts at a moment, and when it has to look again. */
+/** Decides which auto-services an appliance starts at a given time, and when it must check again. */
 public final class Timetable {
     /** At once on one appliance, whatever is due. */
     static final int AT_ONCE = 4;
@@ -75,7 +75,7 @@ public final class Timetable {
             throw new Invalid(
                     "schedule",
                     schedule,
-                    "a cron expression of five fields, minute, hour, day, month, day of the week, such as \"0 3 * * *\", or @daily ("
+                    "a cron expression of five fields (minute, hour, day, month, day of week), such as \"0 3 * * *\", or @daily ("
                             + e.getMessage() + ")");
         }
         return ExecutionTime.forCron(cron)

@@ -17,7 +17,7 @@ import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Step;
 
-/** Whether a group may go back to its home now, and which reasons an operator can set aside. */
+/** Decides whether a group can return to its home now, and which reasons an operator can override. */
 public final class UndoRules {
     /** How long an undo waits while nothing is copied, and home's side of its mirrors stays what it is. */
     public static final Duration MIRROR_BEGINS = Duration.ofSeconds(20);
@@ -30,16 +30,16 @@ public final class UndoRules {
             return List.of(new Reason(
                     "HOME-SILENT",
                     Weight.BLOCKS,
-                    to + " is not heard: an undo needs it back and standing by",
-                    "start " + to + " and its agent, then: sfo undo " + group));
+                    to + " is not responding; an undo requires it to be online as a standby",
+                    "start " + to + " and its agent, then run: sfo undo " + group));
         }
         if (!beat.get().standingBy()) {
             return List.of(new Reason(
                     "HOME-BUSY",
                     Weight.BLOCKS,
-                    to + " does not stand by: "
-                            + (beat.get().serving() ? "it serves" : "an operation is under way there"),
-                    "sfo status " + group + " on " + to));
+                    to + " is not a standby: "
+                            + (beat.get().serving() ? "it is serving the group" : "an operation is in progress there"),
+                    "on " + to + ", run: sfo status " + group));
         }
         List<Reason> reasons = new ArrayList<>();
         for (MirrorState state : beat.get().mirrors()) {
@@ -47,10 +47,10 @@ public final class UndoRules {
                 reasons.add(new Reason(
                         "MIRROR-DIVERGED",
                         Weight.LOSSY,
-                        to + " has writes on volume " + state.volume() + " since "
+                        "split brain: " + to + " has writes on volume " + state.volume() + " since "
                                 + state.since().map(Object::toString).orElse("an unknown time")
-                                + " that were never received here",
-                        "to give them up (they are kept aside): sfo undo " + group + " --accept-loss"));
+                                + " that this appliance never received",
+                        "to discard those writes (they are saved as a split-brain copy), run: sfo undo " + group + " --accept-loss"));
             }
             ReplicaRules.unusable(to, state).ifPresent(reasons::add);
         }
@@ -72,7 +72,7 @@ public final class UndoRules {
                         "MIRROR-IDLE",
                         Weight.BLOCKS,
                         "volume " + state.volume() + " is not being mirrored: " + state.detail(),
-                        "sfo cdp show " + state.group() + "/" + state.volume()))
+                        "for details, run: sfo cdp show " + state.group() + "/" + state.volume()))
                 .toList();
     }
 
@@ -131,13 +131,13 @@ public final class UndoRules {
                     "NOT-SERVED",
                     Weight.WARNS,
                     what,
-                    "servers are started again by themselves; to take all down and serve it again: sfo resume "
+                    "servers restart automatically; to restart all of the group's resources, run: sfo resume "
                             + group.name()));
         }
         for (String member : group.members()) {
             if (!member.equals(self) && !heard.contains(member)) {
                 reasons.add(new Reason(
-                        "MEMBER-SILENT", Weight.BLOCKS, member + " is not heard", "start its agent: sfo agent"));
+                        "MEMBER-SILENT", Weight.BLOCKS, "appliance " + member + " is not responding", "if its agent is stopped, on " + member + ", run: sfo agent"));
             }
         }
         for (String witness : group.witnesses()) {
@@ -145,26 +145,24 @@ public final class UndoRules {
                 reasons.add(new Reason(
                         "WITNESS-SILENT",
                         Weight.WARNS,
-                        witness + ", which votes on this group, is not heard",
-                        "start its agent: sfo agent"));
+                        "witness " + witness + " is not responding", "if its agent is stopped, on " + witness + ", run: sfo agent"));
             }
         }
         if (group.former().isPresent()) {
             reasons.add(new Reason(
                     "TERMS-CHANGE",
                     Weight.WARNS,
-                    "its members, its lease or its witnesses are being changed; until a majority of those who vote knows it, both the"
-                            + " former and the new ones hold",
-                    "look at the others: sfo members; or type the former ones again: sfo group set " + group.name()));
+                    "the group's quorum settings (members, witnesses or lease) are being changed; both the old and the new settings apply until a majority of voters confirms the change",
+                    "to check the other voters, run: sfo members; to cancel the change, specify the old settings again with: sfo group set " + group.name()));
         }
         for (MirrorState state : mirrors) {
             if (state.sync() != Sync.REPLICATING) {
                 reasons.add(new Reason(
                         "MIRROR-BEHIND",
                         Weight.LOSSY,
-                        "volume " + state.volume() + " is " + state.sync() + " since "
+                        "volume " + state.volume() + " is not up to date on the standby: it has been " + state.sync() + " since "
                                 + state.since().map(Object::toString).orElse("an unknown time"),
-                        "sfo cdp show " + group.name() + "/" + state.volume()));
+                        "for details, run: sfo cdp show " + group.name() + "/" + state.volume()));
             }
         }
         return reasons;

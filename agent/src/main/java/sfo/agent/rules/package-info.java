@@ -1,4 +1,4 @@
-/** What is decided: pure functions on plain records. Knows no Akka, no host, no clock. The heart; read it first. */
+/** The core decisions, as pure functions on plain records: no Akka, no host access, no clock. Read this first. */
 @NullMarked
 package sfo.agent.rules;
 

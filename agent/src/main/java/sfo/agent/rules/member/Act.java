@@ -12,7 +12,7 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage;
 
-/** What is to be done, in order, once the events of the same decision are stored. */
+/** The effects to perform, in order, after the events of the same decision are stored. */
 public sealed interface Act {
     record Send(String to, GroupMessage message) implements Act {}
 

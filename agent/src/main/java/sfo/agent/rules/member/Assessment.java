@@ -7,9 +7,9 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 
 /**
- * What a failover would meet.
+ * The result of a failover's pre-flight checks.
  *
- * @param group the newest definition known, here or in the failed appliance's backup
- * @param dossier empty where nobody's death was to be proved
+ * @param group the newest known definition, either local or from the failed appliance's backup
+ * @param dossier the liveness report; empty if no appliance had to be proved down
  */
 public record Assessment(GroupDefinition group, String from, List<Reason> reasons, Optional<DossierView> dossier) {}

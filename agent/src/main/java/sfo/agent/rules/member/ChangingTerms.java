@@ -16,11 +16,16 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.Terms;
 
 /**
- * Who serves, who votes, and the lease, change while the group is served. First both the former and the new terms hold, at whoever
- * knows of it: a majority of each, the shorter lease for the holder, the longer one for those who wait, the gate as it
- * was. The holder lets the former ones go when a majority of each knows: from then on nobody finds votes by the former
- * terms alone, since nobody votes by another definition than the one by which he is asked. A gate is made before it is
- * relied on, and taken away when nobody relies on it any more. Whoever holds the group next goes on with it.
+ * Changes the quorum settings (members, voters and lease) while the group is served.
+ *
+ * <p>At first both the old and the new settings apply on every appliance that knows of the change: a majority of each
+ * is required, the active appliance uses the shorter lease, waiting appliances use the longer one, and the lease's
+ * traffic gate stays as it was. The active appliance drops the old settings once a majority of each knows of the
+ * change. From then on no appliance can win a vote under the old settings alone, because a voter votes only if its
+ * definition is the one named in the request.
+ *
+ * <p>A gate is created before anything relies on it, and removed only when nothing does. The next active appliance
+ * continues an unfinished change.
  */
 final class ChangingTerms {
     private ChangingTerms() {}
@@ -36,13 +41,12 @@ final class ChangingTerms {
         if (!may && override.isEmpty()) {
             String silent = String.join(", ", missing(t, heard));
             t.finish(Answer.refused(
-                    "nothing was touched: a majority of those who vote has to know of it first, and " + silent
-                            + " is not heard; see: sfo members",
+                    "cannot change the quorum settings of " + t.me.group() + ": a majority of voters must confirm the change. No changes were made. To check the voters, run: sfo members",
                     List.of(new Reason(
                             "NO-MAJORITY",
                             Reason.Weight.BLOCKS,
-                            "of those who vote now, " + silent + " is not heard",
-                            "start their agents; or, to replace or remove one that is gone for good: --override"
+                            "current voters that are not responding: " + silent,
+                            "start their agents; or, to replace or remove an appliance that is permanently lost, add --override"
                                     + " \"REASON\""))));
         } else if (!may) {
             Defining.adjust(t, both.settled());
@@ -65,7 +69,7 @@ final class ChangingTerms {
     /** Waits until the former terms may go. */
     static void settle(Turn t) {
         t.stage(new Operation.Stage.Settling());
-        t.show("terms", "known to those who vote", "running", 0, "");
+        t.show("terms", "Confirm the quorum settings with the voters", "running", 0, "");
     }
 
     /** On the holder, at every word of the others: lets the former terms go as soon as it may. */
@@ -101,8 +105,8 @@ final class ChangingTerms {
             back(t);
             t.finish(Answer.of(
                     ExitCode.ROLLED_BACK,
-                    "not changed, the former terms hold: " + String.join(", ", missing) + " did not confirm within "
-                            + limit.toSeconds() + " s that it knows the new ones"));
+                    "the change was rolled back and the old quorum settings still apply: " + String.join(", ", missing) + " did not confirm the new settings within "
+                            + limit.toSeconds() + " s"));
         }
     }
 

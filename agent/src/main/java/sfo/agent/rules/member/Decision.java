@@ -4,10 +4,10 @@ import java.util.List;
 import sfo.protocol.events.GroupEvent;
 
 /**
- * What follows from an input.
+ * The result of a member's input.
  *
- * @param memory from now on, whether or not the events can be stored
- * @param events to be stored as a whole
- * @param acts to be done once they are stored
+ * @param memory the new in-memory state, whether or not the events can be stored
+ * @param events to be stored atomically
+ * @param acts effects to perform after the events are stored
  */
 public record Decision(Memory memory, List<GroupEvent> events, List<Act> acts) {}

@@ -16,7 +16,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.plan.Plan;
 
-/** What a group is: made, changed, told to its members, and no more. */
+/** Creates, changes and destroys a group's definition, and distributes it to the members. */
 final class Defining {
     private Defining() {}
 
@@ -52,17 +52,17 @@ final class Defining {
             keep(t, definition); // one that votes no more is told so, too
         }
         if (forgotten) {
-            t.abstain("nothing was known here of a group that " + m.claim().appliance() + " holds", t.now.wall());
+            t.abstain("this appliance had no record of the group, which is active on " + m.claim().appliance(), t.now.wall());
         }
         if ((votes || t.exists())
                 && m.claim().outranks(t.state().claim())
                 && !GroupRules.isOwnOffer(t.state(), m.claim())) {
-            t.claimKnown(m.claim(), "with the definition");
+            t.claimKnown(m.claim(), "received with the group definition");
         }
         if (!votes && !t.named() && t.state().servingSaga().isPresent()) {
             Hearing.release(t); // nobody sends it heartbeats any more
         }
-        answer(t, m, t.state().version(), votes ? Optional.empty() : Optional.of(t.me.self() + " is no member of it"));
+        answer(t, m, t.state().version(), votes ? Optional.empty() : Optional.of(t.me.self() + " is not a member of the group"));
     }
 
     private static void keep(Turn t, GroupDefinition definition) {
@@ -86,12 +86,12 @@ final class Defining {
         boolean kept = t.exists() && offer.equals(t.definition());
         Optional<String> refused = Optional.empty();
         if (!offer.hasVoter(t.me.self())) {
-            refused = Optional.of(t.me.self() + " is no member of it");
+            refused = Optional.of(t.me.self() + " is not a member of the group");
         } else if (t.exists() && isHeld(t) && !kept) {
-            refused = Optional.of("a group of that name is there already: on " + t.me.self() + " type sfo group show "
+            refused = Optional.of("a group with that name already exists; on " + t.me.self() + ", run: sfo group show "
                     + t.me.group());
         } else if (t.operation.filter(o -> o.what() instanceof Wish.Create).isPresent()) {
-            refused = Optional.of("one of that name is being made on " + t.me.self() + ", too");
+            refused = Optional.of("a group with that name is also being created on " + t.me.self());
         }
         long generation = t.state().claim().generation();
         boolean above = offer.version() > t.state().version() && offer.generation() > generation;
@@ -139,14 +139,13 @@ final class Defining {
         GroupDefinition definition = c.definition();
         if (t.exists()) {
             t.finish(Answer.refused(
-                    "group \"" + t.me.group() + "\" is there already: sfo group show " + t.me.group(), List.of()));
+                    "group \"" + t.me.group() + "\" already exists. No changes were made. To see it, run: sfo group show " + t.me.group(), List.of()));
         } else if (!definition.home().equals(t.me.self())) {
             t.finish(Answer.refused(
-                    "a group is created on its home: type it on " + definition.home() + ", or name " + t.me.self()
-                            + " as home",
+                    "cannot create group " + t.me.group() + ": a group must be created on its home appliance. No changes were made. Run the command on " + definition.home() + ", or specify " + t.me.self() + " as the home.",
                     List.of()));
         } else {
-            t.show("members", "stored on every member", "running", 0, "");
+            t.show("members", "Store the definition on every member", "running", 0, "");
             offer(t, definition.under(t.nextClaim(t.me.self()).generation()));
         }
     }
@@ -167,7 +166,7 @@ final class Defining {
             return;
         }
         if (m.refused().isPresent()) {
-            abandon(t, s.offered(), m.from() + " refuses it: " + m.refused().get());
+            abandon(t, s.offered(), m.from() + " rejected it: " + m.refused().get());
             return;
         }
         if (t.exists()) {
@@ -194,8 +193,8 @@ final class Defining {
             abandon(
                     t,
                     s.offered(),
-                    "no answer from " + String.join(", ", missing) + " within " + MemberRules.MEMBERS_ANSWER.toSeconds()
-                            + " s: is its agent running?");
+                    "no response from " + String.join(", ", missing) + " within " + MemberRules.MEMBERS_ANSWER.toSeconds()
+                            + " s; check that its agent is running");
         }
     }
 
@@ -227,8 +226,7 @@ final class Defining {
         if (t.state().abstains()) {
             // of what it has forgotten to have made it would make another one of the same version
             t.finish(Answer.refused(
-                    t.me.self() + " may have forgotten a change: it makes none before it has heard all other members;"
-                            + " if one of them is gone for good: sfo resolve " + t.me.group(),
+                    "cannot change group " + t.me.group() + ": " + t.me.self() + " may have lost earlier changes and must first hear from all other members. No changes were made. If a member is permanently lost, run: sfo resolve " + t.me.group(),
                     List.of()));
             return;
         }
@@ -282,14 +280,14 @@ final class Defining {
             if (s.to().former().isEmpty()) {
                 ChangingTerms.back(t);
             }
-            t.finish(Answer.of(ExitCode.ROLLED_BACK, "not changed, everything is served as before: " + told.error()));
+            t.finish(Answer.of(ExitCode.ROLLED_BACK, "the change was rolled back and the group is served as before: " + told.error()));
         }
     }
 
     static Answer heldElsewhere(Turn t) {
         return Answer.of(
                 ExitCode.NEEDS_ATTENTION,
-                t.heldBy() + " meanwhile: what becomes of the change is decided there; see: sfo group show "
+                "the active appliance changed during the operation: " + t.heldBy() + ". That appliance determines whether the change takes effect. To check, run: sfo group show "
                         + t.me.group());
     }
 
@@ -299,7 +297,7 @@ final class Defining {
             t.finish(MemberRules.wrongAppliance(t, "destroy"));
         } else if (!t.definition().volumes().isEmpty()) {
             t.finish(Answer.refused(
-                    "group " + t.me.group() + " still has volumes: sfo cdp destroy " + t.me.group() + "/"
+                    "cannot destroy group " + t.me.group() + ": it still has volumes. No changes were made. First run: sfo cdp destroy " + t.me.group() + "/"
                             + t.definition().volumes().get(0).name(),
                     List.of()));
         } else if (!t.holds()) {
@@ -314,6 +312,6 @@ final class Defining {
     }
 
     static Answer destroyed(Turn t) {
-        return Answer.done("group " + t.me.group() + " is destroyed");
+        return Answer.done("group " + t.me.group() + " was destroyed");
     }
 }

@@ -33,7 +33,7 @@ import sfo.protocol.model.Terms;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.plan.Plan;
 
-/** On the survivor: proved, validated, planned, claimed. */
+/** A failover on the surviving appliance: prove the peer down, validate, plan and claim. */
 final class FailingOver {
     /** The proof's questions are out by then; before, anything else would only delay them. */
     private static final Duration PROOF_ASKS = Duration.ofMillis(100);
@@ -96,9 +96,7 @@ final class FailingOver {
             t.reply(
                     wish,
                     Answer.refused(
-                            "group " + t.me.group() + " is served by " + t.me.self()
-                                    + ": a failover is planned on another member; type it on "
-                                    + String.join(" or ", t.otherMembers()),
+                            "cannot plan a failover of " + t.me.group() + " here: " + t.me.self() + " is the active appliance. Run the command on " + String.join(" or ", t.otherMembers()) + ".",
                             List.of()));
         } else {
             String from = failed(t, Optional.empty());
@@ -121,36 +119,33 @@ final class FailingOver {
         Claim held = t.state().claim();
         if (standing == Standing.HOLDS || standing == Standing.SUPERSEDED) {
             t.finish(Answer.refused(
-                    "group " + t.me.group() + " is already served by " + t.me.self(),
+                    "cannot fail over " + t.me.group() + ": " + t.me.self() + " is already the active appliance. No changes were made.",
                     List.of(new Reason(
-                            "ALREADY-HOLDS", Weight.BLOCKS, t.me.self() + " holds " + held.tag(), "sfo status"))));
+                            "ALREADY-HOLDS", Weight.BLOCKS, t.me.self() + " holds claim " + held.tag(), "run: sfo status"))));
         } else if (t.named()) {
             // whoever took over from it may be silent now: its own replica is no proof that nobody did
             t.finish(Answer.refused(
-                    "group " + t.me.group() + " is held by " + t.me.self() + " already, which does not serve it",
+                    "cannot fail over " + t.me.group() + ": " + t.me.self() + " already holds the claim but is not serving the group. No changes were made.",
                     List.of(new Reason(
                             "HELD-HERE",
                             Weight.BLOCKS,
-                            "by what is known here " + t.me.self() + " holds " + held.tag()
-                                    + "; it serves once another member confirms that, or on your word",
-                            "sfo resume " + t.me.group()))));
+                            "the latest claim known to " + t.me.self() + " is its own (" + held.tag() + "); it resumes serving when another member confirms the claim", "to resume without that confirmation, run: sfo resume " + t.me.group()))));
         } else if (!t.otherMembers().contains(from)) {
             t.finish(Answer.of(
                     ExitCode.USAGE,
-                    "\"" + from + "\" is no other member of group " + t.me.group() + ": expected one of "
+                    "\"" + from + "\" is not another member of group " + t.me.group() + ": expected one of "
                             + String.join(", ", t.otherMembers())));
         } else if (isOfAnother(t, from)) {
             t.finish(Answer.refused(
-                    "group " + t.me.group() + " is not held by " + from,
+                    "cannot fail over " + t.me.group() + " from " + from + ", which is not the active appliance. No changes were made.",
                     List.of(new Reason(
                             "WRONG-HOLDER",
                             Weight.BLOCKS,
-                            held.appliance() + " holds it: " + held.tag(),
-                            "sfo failover " + t.me.group() + " --from " + held.appliance()))));
+                            "the active appliance is " + held.appliance() + " (claim " + held.tag() + ")", "run: sfo failover " + t.me.group() + " --from " + held.appliance()))));
         } else if (f.request().fence() && Fencing.device(t, from).isEmpty()) {
             t.finish(Fencing.none(from));
         } else {
-            t.show("prove", "proves that " + from + " is dead; validates", "running", 0, "");
+            t.show("prove", "Verify that " + from + " is down and run pre-flight checks", "running", 0, "");
             prove(t, f, from, List.of());
         }
     }
@@ -197,8 +192,8 @@ final class FailingOver {
     /** A busy host may have been too slow to look: what was not seen proves nothing. */
     private static Answer unproved(Turn t, String verb, String error) {
         return Answer.refused(
-                "refused, nothing was touched: looking failed",
-                List.of(new Reason("LOOK-FAILED", Weight.BLOCKS, error, "sfo " + verb + " " + t.me.group())));
+                "pre-flight checks could not run. No changes were made on this appliance.",
+                List.of(new Reason("LOOK-FAILED", Weight.BLOCKS, error, "to try again, run: sfo " + verb + " " + t.me.group())));
     }
 
     private static void assessed(Turn t, Wish.Failover f, Assessment a) {
@@ -225,29 +220,28 @@ final class FailingOver {
         if (!refusing.isEmpty()) {
             t.show(
                     "prove",
-                    "proves and validates",
+                    "Run pre-flight checks",
                     "failed",
                     proving,
                     refusing.get(0).code());
             Views.CheckView view = new Views.CheckView(t.me.group(), false, reasons.isEmpty(), reasons, a.dossier());
-            t.finish(new Answer(ExitCode.REFUSED, Fencing.untouched(a), refusing, Optional.of(view)));
+            t.finish(new Answer(ExitCode.REFUSED, refusal(a, "pre-flight checks failed"), refusing, Optional.of(view)));
             return;
         }
         if (request.plan().isPresent() && !request.plan().get().equals(plan.hash())) {
             t.finish(Answer.refused(
-                    "the plan has changed: its hash is " + plan.hash() + ", not "
-                            + request.plan().get() + "; look at it with: sfo plan " + t.me.group(),
+                    refusal(a, "the plan has changed (its hash is " + plan.hash() + ", not " + request.plan().get() + ")") + " To review the plan, run: sfo plan " + t.me.group(),
                     List.of()));
             return;
         }
         boolean fences = Fencing.isDue(t, a.from());
-        String proved = (fences ? "" : a.from() + " is dead; ") + "backup and replicas are fit";
+        String proved = (fences ? "Config" : a.from() + " is down; config") + " backup and replicas are up to date";
         String aside = reasons.stream()
                 .filter(r -> r.weight() != Weight.WARNS)
                 .map(Reason::code)
                 .distinct()
                 .collect(Collectors.joining(", "));
-        t.show("prove", aside.isEmpty() ? proved : "set aside by the operator: " + aside, "done", proving, "");
+        t.show("prove", aside.isEmpty() ? proved : "Overridden by the operator: " + aside, "done", proving, "");
         if (request.dryRun()) {
             t.finish(planned(plan, Fencing.device(t, a.from())));
         } else if (fences) {
@@ -272,7 +266,7 @@ final class FailingOver {
                 t.finish(justHeard(s.assessment()));
                 return;
             }
-            t.show("lease", "waits until the lease has run out", "running", 0, (left.toSeconds() + 1) + " s left");
+            t.show("lease", "Wait for the lease to expire", "running", 0, (left.toSeconds() + 1) + " s left");
             return;
         }
         Assessment a = s.assessment();
@@ -364,8 +358,8 @@ final class FailingOver {
         boolean given = other.appliance().equals(t.me.self());
         return Answer.of(
                 ExitCode.BUSY,
-                (given ? "it was given the group back meanwhile: " : "another claim came first: ") + other.tag()
-                        + "; see it with: sfo status " + t.me.group());
+                "cannot fail over " + t.me.group() + ": " + (given ? "the group was returned to this appliance in the meantime: " : "another claim came first: ") + other.tag()
+                        + "; for details, run: sfo status " + t.me.group());
     }
 
     static void acknowledged(Turn t, GroupMessage.Acknowledge m) {
@@ -394,7 +388,7 @@ final class FailingOver {
     }
 
     private static Answer justHeard(Assessment a) {
-        return Answer.refused(a.from() + " has just been heard: it lives", List.of());
+        return Answer.refused(refusal(a, "appliance " + a.from() + " is still responding"), List.of());
     }
 
     static void voting(Turn t, Operation.Stage.Voting s) {
@@ -419,24 +413,23 @@ final class FailingOver {
             t.finish(noMajority(
                     t,
                     s.assessment(),
-                    yes.size() + " of " + group.voters().size() + " who vote acknowledged the claim"));
+                    yes.size() + " of " + group.voters().size() + " voters acknowledged the claim"));
         }
     }
 
     static Answer noMajority(Turn t, Assessment a, String votes) {
         return Answer.refused(
-                Fencing.untouched(a) + ": no majority",
+                refusal(a, "no majority of voters"),
                 List.of(new Reason(
                         "NO-MAJORITY",
                         Weight.BLOCKS,
-                        votes + ", " + GroupRules.needed(a.group().voters().size()) + " are needed",
-                        "start the agents of the others, or, if you know that none of them serves the group: sfo"
-                                + " failover " + t.me.group() + " --override \"REASON\"")));
+                        votes + "; " + GroupRules.needed(a.group().voters().size()) + " are required",
+                        "start the agents on the other voters; or, if you have verified that no other appliance is serving the group, run: sfo failover " + t.me.group() + " --override \"REASON\"")));
     }
 
-    private static Answer changedMeanwhile(Turn t) {
+    private static String refusal(Assessment a, String why) { return "cannot fail over " + a.group().name() + ": " + why + ". " + Fencing.untouched(a); } private static Answer changedMeanwhile(Turn t, Assessment a) {
         return Answer.refused(
-                "group " + t.me.group() + " was changed meanwhile; look at it with: sfo group show " + t.me.group(),
+                refusal(a, "the group's definition changed during the checks") + " To review it, run: sfo group show " + t.me.group(),
                 List.of());
     }
 
@@ -457,9 +450,9 @@ final class FailingOver {
         // the plan, who votes and the lease are those of the definition that was assessed
         boolean changed = t.state().version() > a.group().version();
         if (sign || changed) {
-            String why = sign ? a.from() + " was heard" : "the group was changed";
+            String why = sign ? a.from() + " responded" : "the group's definition changed";
             voting(t).ifPresent(s -> giveBack(t, s, why));
-            t.finish(sign ? justHeard(a) : changedMeanwhile(t));
+            t.finish(sign ? justHeard(a) : changedMeanwhile(t, a));
             return;
         }
         takeOver(t, a.group());

@@ -12,8 +12,8 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 
 /**
- * Switching the failed appliance off: after everything else was looked at and speaks for the failover, before anything is
- * waited for or claimed. Then all is looked at anew, for an appliance that lives on is not the one that was switched off.
+ * Powers off the failed appliance. This happens after all other checks have passed, and before any waiting or claiming.
+ * The checks then run again: if the appliance still responds, the device powered off a different machine.
  */
 final class Fencing {
     private Fencing() {}
@@ -38,12 +38,11 @@ final class Fencing {
 
     static Answer none(String appliance) {
         return Answer.refused(
-                "refused, nothing was touched",
-                List.of(new Reason(
+                "cannot fence " + appliance + ". No changes were made.", List.of(new Reason(
                         "NO-FENCE",
                         Weight.BLOCKS,
-                        "the settings of this appliance name no fence device for " + appliance,
-                        "add fence { agent = … } to its entry in peers, or switch it off by hand")));
+                        "this appliance's settings have no fence device for " + appliance,
+                        "add fence { agent = … } to its entry in peers, or power it off manually")));
     }
 
     /** Those of the reasons that stand in the way now. */
@@ -62,13 +61,13 @@ final class Fencing {
                 .forEach(reached::add);
         if (f.request().override().isEmpty() && !GroupRules.suffice(a.group(), reached)) {
             t.finish(FailingOver.noMajority(
-                    t, a, reached.size() + " of " + a.group().voters().size() + " who vote are heard"));
+                    t, a, reached.size() + " of " + a.group().voters().size() + " voters are available"));
             return;
         }
         String agent = device(t, a.from()).orElseThrow();
         t.operation = t.operation.map(o -> o.anew(t.now, o.stage()));
-        t.show("fence", "switches " + a.from() + " off by " + agent, "running", 0, "");
-        t.act(new Act.Warn("failover of group " + t.me.group() + ": switches " + a.from() + " off by " + agent));
+        t.show("fence", "Power off " + a.from() + " with " + agent, "running", 0, "");
+        t.act(new Act.Warn("failover of group " + t.me.group() + ": powering off " + a.from() + " with " + agent));
         t.act(new Act.Fence(t.operation.orElseThrow().wish(), a.from()));
     }
 
@@ -78,8 +77,8 @@ final class Fencing {
             return;
         }
         String agent = device(t, in.appliance()).orElseThrow();
-        String found = in.appliance() + (in.off() ? " is off" : " is not known to be off");
-        t.act(new Act.Warn("failover of group " + t.me.group() + ": " + found + ", by " + agent + ": " + in.detail()));
+        String found = in.appliance() + (in.off() ? " is powered off" : " is not confirmed to be powered off");
+        t.act(new Act.Warn("failover of group " + t.me.group() + ": " + found + "; " + agent + " reported: " + in.detail()));
         t.show(
                 "fence",
                 found,
@@ -88,12 +87,12 @@ final class Fencing {
                 in.detail());
         if (!in.off() && f.request().override().isEmpty()) {
             t.finish(Answer.refused(
-                    "refused, nothing was touched here",
+                    "cannot fail over " + t.me.group() + ": failed to fence " + in.appliance() + ". No changes were made on this appliance.",
                     List.of(new Reason(
                             "FENCE-FAILED",
                             Weight.BLOCKS,
-                            agent + " does not confirm that " + in.appliance() + " is off: " + in.detail(),
-                            "if you know that " + in.appliance() + " is off: sfo failover " + t.me.group()
+                            agent + " did not confirm that " + in.appliance() + " is powered off: " + in.detail(),
+                            "if you have verified that " + in.appliance() + " is powered off, run: sfo failover " + t.me.group()
                                     + " --override \"REASON\""))));
             return;
         }
@@ -110,7 +109,6 @@ final class Fencing {
     /** What a refusal begins with: true also of the appliance that was switched off. */
     static String untouched(Assessment a) {
         return foundOff(a)
-                ? "refused, nothing was touched here, and " + a.from() + " was switched off"
-                : "refused, nothing was touched";
+                ? "Appliance " + a.from() + " was powered off. No other changes were made." : "No changes were made.";
     }
 }

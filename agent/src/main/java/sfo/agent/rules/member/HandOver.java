@@ -7,14 +7,14 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.Target;
 
 /**
- * Both sides of a permit, as far as they die with the agent.
+ * The in-memory state of both sides of a handover permit. It is lost when the agent stops.
  *
- * @param receivingFrom who permitted this appliance to serve, while its saga is under way
- * @param takenBack the permit that was taken back, until the higher claim is stored: its receiver must not be confirmed
- *     meanwhile
- * @param unknown whether a permit has run out and nobody can know whether it was used
- * @param resendAt when to tell a permit again, by the monotonic clock
- * @param passesUntil until when, by the monotonic clock, what was permitted here passes frames though nobody has confirmed it
+ * @param receivingFrom the appliance that permitted this one to serve, while that saga is in progress
+ * @param takenBack the revoked permit, until the higher claim is stored; its receiver must not be confirmed until then
+ * @param unknown whether a permit has expired and it cannot be determined whether it was used
+ * @param resendAt when to send the permit again, by the monotonic clock
+ * @param passesUntil until when, by the monotonic clock, a group received under a permit passes frames without
+ *     confirmation
  */
 public record HandOver(
         Optional<Giving> giving,

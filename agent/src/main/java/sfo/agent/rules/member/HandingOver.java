@@ -22,11 +22,16 @@ import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.plan.Plan;
 
 /**
- * Both sides of the permit. The giver has released everything, takes the mirrors' writes, offers, is asked, stores the
- * permit, gives it, and waits: until the receiver has opened (the commit point), says that it has not, or can be proved
- * dead after the permit ran out, and with it a lease; where more than two vote, a majority has to agree to that. The receiver
- * may open only while the permit is valid by its own monotonic clock, counted from its asking. A large pool takes longer
- * than that to import: while the receiver is at work it asks again, and is given more time for as long as both hear one another.
+ * Both sides of the handover protocol.
+ *
+ * <p>The giver has released all resources. It prepares to receive mirrored writes, offers a permit, receives the
+ * request for it, stores it and sends it. It then waits until the receiver has opened its interfaces (the commit
+ * point), reports that it has not, or is proved down after the permit and any lease have expired. With more than two
+ * voters, a majority must agree to that last outcome.
+ *
+ * <p>The receiver may open only while the permit is valid by its own monotonic clock, counted from its request.
+ * Importing a large pool takes longer than that, so the receiver repeats its request while it works, and the permit is
+ * extended for as long as the two appliances can reach each other.
  */
 final class HandingOver {
     static final long VALID_MILLIS = 15_000;
@@ -48,7 +53,7 @@ final class HandingOver {
             permitted(t, m);
         } else if (message instanceof GroupMessage.Opened m) {
             if (m.claim().equals(t.handOver.permit())) {
-                over(t, true, m.from() + " has opened");
+                over(t, true, m.from() + " has opened its failover interfaces");
             }
         } else if (message instanceof GroupMessage.NotOpened m) {
             if (t.handOver.giving().map(Giving::claim).equals(Optional.of(m.claim()))) {
@@ -101,7 +106,7 @@ final class HandingOver {
                         && g.nonce().isEmpty())
                 .ifPresent(g -> {
                     if (!in.error().isEmpty()) {
-                        over(t, false, "this side cannot take the mirror's writes: " + in.error());
+                        over(t, false, t.me.self() + " cannot receive mirrored writes: " + in.error());
                     } else {
                         t.handOver = t.handOver.giving(g.open(in.targets(), t.in(ANSWER)));
                         t.send(g.to(), new GroupMessage.OfferPermit(t.me.self(), t.me.group(), g.claim()));
@@ -157,7 +162,7 @@ final class HandingOver {
                 .ifPresent(g -> send(t, g));
         t.handOver.giving().filter(g -> t.isPast(g.deadline())).ifPresent(g -> {
             if (!g.permitted()) {
-                over(t, false, g.to() + " did not ask for the permit in time");
+                over(t, false, g.to() + " did not request the handover permit in time");
             } else {
                 t.handOver = t.handOver.giving(g.ranOut(t.in(ANSWER)));
                 t.act(new Act.Prove(g.claim(), t.definition(), g.to()));
@@ -180,10 +185,7 @@ final class HandingOver {
                 t.handOver = t.handOver.notKnown();
                 t.finish(Answer.of(
                         ExitCode.NEEDS_ATTENTION,
-                        "the permit that " + g.to()
-                                + " was given has run out, and whether it opened can't be known from here; "
-                                + t.me.self() + " serves nothing. It resolves itself when " + g.to()
-                                + " is heard again; if you know that " + g.to() + " is off: sfo resolve "
+                        "the handover permit for " + g.to() + " expired, and " + t.me.self() + " cannot determine whether " + g.to() + " took over. " + t.me.self() + " is not serving the group. This resolves automatically when " + g.to() + " responds again. If you have verified that " + g.to() + " is powered off, run: sfo resolve "
                                 + t.me.group()));
             }
         });
@@ -195,7 +197,7 @@ final class HandingOver {
         votes.add(voter);
         t.handOver = t.handOver.giving(g.votes(Set.copyOf(votes)));
         if (GroupRules.suffice(t.definition(), votes)) {
-            over(t, false, "the permit ran out, and " + g.to() + " is proved dead");
+            over(t, false, "the handover permit expired, and " + g.to() + " is confirmed down");
         } else if (voter.equals(t.me.self())) {
             propose(t, g);
         }
@@ -229,7 +231,7 @@ final class HandingOver {
                 && m.claim().appliance().equals(t.me.self())
                 && m.claim().outranks(t.state().claim());
         if (!takes) {
-            notOpened(t, m.from(), m.claim(), t.me.self() + " does not stand by");
+            notOpened(t, m.from(), m.claim(), t.me.self() + " is not a standby");
             return;
         }
         ask(t, m.from(), m.claim());
@@ -280,7 +282,7 @@ final class HandingOver {
                 || t.isPast(until)
                 || !t.standsBy()
                 || !m.claim().outranks(t.state().claim())) {
-            notOpened(t, m.from(), m.claim(), "the permit came too late to " + t.me.self() + ", or twice");
+            notOpened(t, m.from(), m.claim(), "the handover permit reached " + t.me.self() + " too late or was a duplicate");
             return;
         }
         t.handOver = t.handOver.receiving(m.from());
@@ -288,7 +290,7 @@ final class HandingOver {
             t.store(n -> new GroupEvent.Defined(n, m.definition(), t.now.wall()));
         }
         // its giver confirms nothing before it knows that the permit was used
-        t.claimMade(m.claim(), "permitted by " + m.from());
+        t.claimMade(m.claim(), "handover permitted by " + m.from());
         Leasing.permitted(t, until);
         Plan plan = t.plan(m.definition(), m.from(), m.claim(), m.targets(), Optional.empty());
         t.open(
@@ -320,8 +322,8 @@ final class HandingOver {
 
     static String waiting(HandOver handOver, String group) {
         return handOver.unknown()
-                ? "for word whether " + handOver.giving().map(Giving::to).orElse("")
-                        + " serves under the permit that it was given; if it does not: sfo resolve " + group
+                ? "to learn whether " + handOver.giving().map(Giving::to).orElse("")
+                        + " took over the group after the handover; if you have verified that it did not, run: sfo resolve " + group
                 : "";
     }
 }

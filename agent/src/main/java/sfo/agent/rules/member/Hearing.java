@@ -22,7 +22,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
 
-/** What members say to one another, and their silence. */
+/** Handles messages between members, and members that stop responding. */
 final class Hearing {
     /** What a peer says confirms a claim only if it heard from this appliance, as it is now, within this long. */
     private static final Duration FRESH = Duration.ofSeconds(5);
@@ -164,7 +164,7 @@ final class Hearing {
             String to = t.definition().members().contains(before)
                     ? before
                     : t.definition().home();
-            t.claimGivenBack(to, claim, "given back by one that is no member");
+            t.claimGivenBack(to, claim, "returned by an appliance that is not a member");
         }
         if (beat.definitionVersion() < t.state().version() || t.state().claim().outranks(claim)) {
             Defining.tell(t, beat.from());
@@ -199,7 +199,7 @@ final class Hearing {
             t.define(t.definition().above(newest)); // it serves without that already
         }
         if (newest <= t.state().version()) {
-            caughtUp(t, "heard " + String.join(", ", t.others()));
+            caughtUp(t, "heard from " + String.join(", ", t.others()));
         }
     }
 
@@ -219,7 +219,7 @@ final class Hearing {
 
     private static void conclude(Turn t, String from, Conclusion c) {
         if (c instanceof Conclusion.Adopt a) {
-            t.claimKnown(a.claim(), "heard from " + from);
+            t.claimKnown(a.claim(), "reported by " + from);
         } else if (c instanceof Conclusion.Conflict x) {
             // one of them is enough: of three, each heartbeat would be news
             if (t.state().conflict().isEmpty()) {
@@ -228,15 +228,15 @@ final class Hearing {
         } else if (c instanceof Conclusion.Release) {
             release(t);
         } else if (c instanceof Conclusion.Confirmed) {
-            Resuming.confirmed(t, from + " confirms the claim");
+            Resuming.confirmed(t, from + " confirmed the claim");
         } else if (c instanceof Conclusion.AskDefinition) {
             t.send(from, new GroupMessage.AskDefinition(t.me.self(), t.me.group()));
         } else if (c instanceof Conclusion.SendDefinition) {
             Defining.tell(t, from);
         } else if (c instanceof Conclusion.PermitUsed) {
-            HandingOver.over(t, true, from + " serves");
+            HandingOver.over(t, true, from + " is serving the group");
         } else if (c instanceof Conclusion.PermitUnused) {
-            HandingOver.over(t, false, from + " did not open; why says sfo history " + t.me.group() + " on " + from);
+            HandingOver.over(t, false, from + " did not take over; for the cause, on " + from + ", run: sfo history " + t.me.group());
         }
     }
 
@@ -274,7 +274,7 @@ final class Hearing {
                 // who is given the group says more of it, and what follows from that
                 && t.handOver.permit().isNone()
                 && !GroupRules.isOwnOffer(t.state(), claim)) {
-            t.claimKnown(claim, "heard from " + from);
+            t.claimKnown(claim, "reported by " + from);
             release(t);
         }
     }

@@ -13,7 +13,7 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.Hello.GroupClaim;
 
-/** What comes in to a member of a group. {@code wish} names an operator's wish, to which the answer goes. */
+/** An input to a group member. {@code wish} identifies the operator's request that receives the answer. */
 public sealed interface Input {
     record Heard(GroupMessage message) implements Input {}
 

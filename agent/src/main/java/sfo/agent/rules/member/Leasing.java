@@ -13,9 +13,11 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 
 /**
- * Keeping the isolation lease, and waiting for another's. A claim that an appliance makes itself passes by its own word
- * until it is first confirmed: whoever is alone after a failover serves. From then on it passes only while it is confirmed;
- * it stores that before it tells, and nobody claims before having been told.
+ * Renews the isolation lease, and waits for another appliance's lease to expire.
+ *
+ * <p>An appliance that makes its own claim passes traffic without confirmation until the claim is first confirmed, so a
+ * lone survivor can serve after a failover. From then on it passes traffic only while the claim is confirmed. It stores
+ * that fact before announcing it, and no other appliance claims the group before receiving the announcement.
  */
 final class Leasing {
     /** What a renewal has to add at least to be worth a process. */
@@ -152,9 +154,8 @@ final class Leasing {
                 : List.of(new Reason(
                         "LEASE-UNKNOWN",
                         Weight.BLOCKS,
-                        t.state().claim().appliance() + " was never heard to be bound by the lease under "
-                                + t.state().claim().tag() + ": if it lives, it serves on",
-                        "if you know that " + t.state().claim().appliance() + " is off: sfo failover " + t.me.group()
+                        t.state().claim().appliance() + " never confirmed that it enforces the lease for claim " + t.state().claim().tag() + ", so it may still be serving the group",
+                        "if you have verified that " + t.state().claim().appliance() + " is powered off, run: sfo failover " + t.me.group()
                                 + " --override \"REASON\""));
     }
 }

@@ -5,12 +5,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * One appliance's part in one group, as long as its agent runs.
+ * One appliance's identity in one group, for the lifetime of its agent.
  *
- * @param boot this boot's identity: another one means that the host forgot what it served
- * @param repaired when this appliance's journal was repaired, if it may lack something since
- * @param incarnation unique to this run of the agent: marks on heartbeats begin with it
- * @param fences by appliance, the fence agent that switches it off from here, if there is one
+ * @param boot the identity of this boot; a different value means that the host has lost what it was serving
+ * @param repaired when this appliance's journal was repaired, if it may have been missing events since
+ * @param incarnation unique to this run of the agent; the prefix of its heartbeat marks
+ * @param fences by appliance, the fence agent that powers it off from here, if any
  */
 public record Member(
         String group,

@@ -22,13 +22,13 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.peer.GroupMessage;
 
-/** What a member of a group does about whatever comes in. */
+/** Decides how a group member responds to each input. */
 public final class MemberRules {
     /** Without a heartbeat for this long a member counts as silent. */
     public static final Duration SILENT = Duration.ofSeconds(3);
 
     static final Duration MEMBERS_ANSWER = Duration.ofSeconds(5);
-    static final String NOT_WRITTEN = "nothing was touched: the journal could not be written; see the log";
+    static final String NOT_WRITTEN = "the journal could not be written. No changes were made. See the agent's log.";
 
     private MemberRules() {}
 
@@ -93,10 +93,10 @@ public final class MemberRules {
         } else if (input instanceof Input.Stopped) {
             // what is stored goes on with the next actor system, but nobody answers for it there
             t.finish(Answer.of(
-                    ExitCode.NEEDS_ATTENTION, "the agent's actor system was restarted; see: sfo status " + me.group()));
+                    ExitCode.NEEDS_ATTENTION, "the agent restarted internally during the operation; to check the result, run: sfo status " + me.group()));
         } else if (input instanceof Input.Broke in) {
             if (t.operation.filter(o -> o.saga().isEmpty()).isPresent()) {
-                t.finish(Answer.of(ExitCode.ROLLED_BACK, "nothing was touched: " + in.error()));
+                t.finish(Answer.of(ExitCode.ROLLED_BACK, "the operation failed and no changes were made: " + in.error()));
             }
         }
         return t.end();
@@ -109,7 +109,7 @@ public final class MemberRules {
     public static List<Act> unsaid(Member me, Decision lost) {
         Answer unknown = Answer.of(
                 ExitCode.NEEDS_ATTENTION,
-                "the journal could not be written; what became of it says: sfo status " + me.group());
+                "the journal could not be written; to check the result of the operation, run: sfo status " + me.group());
         return lost.acts().stream()
                 .flatMap(act -> act instanceof Act.Reply a
                         ? Stream.of(a.wish())
@@ -121,13 +121,12 @@ public final class MemberRules {
     /** What a member waits for, for people; empty if for nothing. */
     public static String waitsFor(Member me, GroupState state, Memory memory, long nanos) {
         if (state.conflict().isPresent()) {
-            return "two claims of generation " + state.claim().generation() + " ("
-                    + state.claim().tag() + " and " + state.conflict().get().tag() + "); to choose: sfo resolve "
+            return "for an operator: there are two conflicting claims of generation " + state.claim().generation() + " ("
+                    + state.claim().tag() + " and " + state.conflict().get().tag() + "); on the appliance that should be active, run: sfo resolve "
                     + me.group();
         }
         if (state.abstains()) {
-            return "to hear all other members: until then it votes for nobody, since it may have forgotten claims; if one"
-                    + " of them is gone for good: sfo resolve " + me.group();
+            return "to hear from all other members: " + me.self() + " may have lost claim records and does not vote until then; if a member is permanently lost, run: sfo resolve " + me.group();
         }
         boolean unconfirmed = GroupRules.standing(state, me.self(), me.boot()) == Standing.UNCONFIRMED;
         Optional<String> alone = memory.beats().values().stream()
@@ -135,27 +134,26 @@ public final class MemberRules {
                 .map(GroupMessage.Beat::from)
                 .findFirst();
         if (alone.isPresent()) {
-            return "for an operator's word: " + alone.get() + " has writes that " + me.self()
-                    + " never received; to serve without them (they are kept aside): sfo resume " + me.group();
+            return "for an operator: split brain, " + alone.get() + " has writes that " + me.self()
+                    + " never received; to serve without those writes (they are saved as a split-brain copy), run: sfo resume " + me.group();
         }
         if (unconfirmed && !memory.resumeFailure().isEmpty()) {
-            return "to serve again, which failed: " + memory.resumeFailure()
-                    + "; it tries again by itself, more and more seldom; to try now: sfo resume " + me.group();
+            return "to retry a failed resume: " + memory.resumeFailure()
+                    + "; the agent retries at increasing intervals; to retry now, run: sfo resume " + me.group();
         }
         boolean holds = GroupRules.standing(state, me.self(), me.boot()) == Standing.HOLDS;
         if (Leasing.isPaused(holds, memory, state.definition(), nanos)) {
-            return "paused: its lease has run out, and nothing passes its interfaces until a majority of those who"
-                    + " vote confirms it; look at the others: sfo members";
+            return "paused: the lease has expired, and the failover interfaces pass no traffic until a majority of voters renews it; to check the voters, run: sfo members";
         }
         return unconfirmed
-                ? "for another member to confirm that " + me.self() + " still holds it; if none is alive: sfo resume "
+                ? "for another member to confirm that " + me.self() + " is still the active appliance; if all other members are down, run: sfo resume "
                         + me.group()
                 : HandingOver.waiting(memory.handOver(), me.group());
     }
 
     private static void wanted(Turn t, String wish, Wish what) {
         if (!t.exists() && !(what instanceof Wish.Create) && !(what instanceof Wish.Restore)) {
-            t.reply(wish, Answer.of(ExitCode.USAGE, "no group \"" + t.me.group() + "\" is known on " + t.me.self()));
+            t.reply(wish, Answer.of(ExitCode.USAGE, "group \"" + t.me.group() + "\" does not exist on " + t.me.self()));
         } else if (t.exists() && !t.mayServe() && !(what instanceof Wish.Resolve)) {
             t.reply(wish, onlyVotes(t, what.word()));
         } else if (what instanceof Wish.Check c) {
@@ -180,7 +178,7 @@ public final class MemberRules {
     public static Answer busy(String group, String under) {
         return Answer.of(
                 ExitCode.BUSY,
-                "another operation is under way for group " + group + ": " + under + "; see it with: sfo status "
+                "another operation is in progress for group " + group + ": " + under + "; for details, run: sfo status "
                         + group);
     }
 
@@ -244,25 +242,17 @@ public final class MemberRules {
 
     static Answer wrongAppliance(Turn t, String what) {
         String holder = t.state().claim().appliance();
-        return Answer.refused(
-                "group " + t.me.group() + " is not served by " + t.me.self() + ": type it on "
-                        + (holder.isEmpty() ? "its holder" : holder),
-                List.of(new Reason(
-                        "WRONG-APPLIANCE",
-                        Weight.BLOCKS,
-                        what + " was typed on " + t.me.self() + ", the holder is " + holder,
-                        "type it on " + holder)));
+        String where = holder.isEmpty() ? "the active appliance" : holder; return Answer.refused(what + " refused: " + t.me.self() + " is not serving group " + t.me.group() + ". No changes were made.", List.of(new Reason("WRONG-APPLIANCE", Weight.BLOCKS, holder.isEmpty() ? "no appliance is known to hold the group's claim" : "appliance " + holder + " holds the group's claim", "run the command on " + where)));
     }
 
     static Answer onlyVotes(Turn t, String what) {
         String where = String.join(" or ", t.definition().members());
         return Answer.refused(
-                t.me.self() + " only votes on group " + t.me.group() + ", and never serves it: type it on " + where,
+                what + " refused: " + t.me.self() + " is a witness of group " + t.me.group() + ". No changes were made.",
                 List.of(new Reason(
                         "WITNESS",
                         Weight.BLOCKS,
-                        what + " was typed on " + t.me.self() + ", a witness of the group",
-                        "type it on " + where)));
+                        "a witness only votes and never serves the group", "run the command on " + where)));
     }
 
     private static void journalRead(Turn t) {
@@ -272,8 +262,7 @@ public final class MemberRules {
                         o.stage() instanceof Stage.Adjusting || o.stage() instanceof Stage.Settling
                                 ? Answer.of(
                                         ExitCode.NEEDS_ATTENTION,
-                                        "the journal could not be written: what is served may have changed already;"
-                                                + " type it again")
+                                        "the journal could not be written, and the change may already be partly in effect; run the command again")
                                 : Answer.of(ExitCode.ROLLED_BACK, NOT_WRITTEN)));
         if (!t.exists()) {
             return;

@@ -8,26 +8,29 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.peer.GroupMessage.Beat;
 
 /**
- * What a member knows beside its journal: gone with its agent.
+ * A member's in-memory state. Unlike the journal, it is lost when the agent stops.
  *
- * @param beats by appliance, the last heartbeat of those that are heard
- * @param marks by appliance, that of its last heartbeat that is known of, here or by what another member told
- * @param lastSigns by appliance, its last sign of life in this group
- * @param told by appliance, when it lived by what another member told of it
- * @param clients by appliance, the clients' connections when it served last: kept when it falls silent, to be reset at open
- * @param said by appliance, its mirrors when it served last: one that went on alone says so while it can
- * @param mirrors this appliance's side of each volume
- * @param resumeAfter not before this, by the monotonic clock, it serves again by itself
- * @param resumesFailed how often in a row that failed
- * @param resumeFailure why, the last time; empty if it did not
- * @param givenUntil until when, by the monotonic clock, what this appliance handed over counts as known without a backup
- * @param holdersHeard by appliance, when it was last heard to hold the group, by the monotonic clock: with a lease, others
- *     wait from then on; for a holder that is not known, ""
- * @param passUntil until when frames pass here, by the monotonic clock, where there is a lease
- * @param lookAfter not before this, by the monotonic clock, it looks at what it serves
- * @param broken what was wrong with that at the last look
- * @param ending mirrors that are to end once their other sides know of it
- * @param termsSince since when, by the monotonic clock, nothing was done here any more by former terms alone
+ * @param beats the last heartbeat of each appliance that is responding
+ * @param marks by appliance, the mark of its last known heartbeat, received here or reported by another member
+ * @param lastSigns by appliance, its last response in this group
+ * @param told by appliance, when it was last alive according to another member
+ * @param clients by appliance, the client connections when it last served; kept after it stops responding, so that they
+ *     can be reset when the interfaces open
+ * @param said by appliance, its mirror states when it last served; a primary that becomes standalone reports that while
+ *     it can
+ * @param mirrors the state of this appliance's replica of each volume
+ * @param resumeAfter the earliest time of an automatic resume, by the monotonic clock
+ * @param resumesFailed the number of consecutive failed resumes
+ * @param resumeFailure why the last resume failed; empty if it did not
+ * @param givenUntil until when, by the monotonic clock, a group that this appliance handed over counts as known without
+ *     a backup
+ * @param holdersHeard by appliance, when it last reported holding the group, by the monotonic clock; the wait for a
+ *     lease starts then. The key for an unknown active appliance is ""
+ * @param passUntil with a lease, until when frames pass here, by the monotonic clock
+ * @param lookAfter the earliest time of the next probe of the served resources, by the monotonic clock
+ * @param broken the faults that the last probe found
+ * @param ending mirrors to stop once their replicas have been notified
+ * @param termsSince since when, by the monotonic clock, nothing has been done here under the old quorum settings alone
  */
 public record Memory(
         Map<String, Beat> beats,

@@ -8,8 +8,9 @@ import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 
 /**
- * Whether an operator wants a volume mirrored. Before a mirror that works is ended, whoever has its other side hears that
- * this one goes on alone: it would take its replica for equal if this appliance died before its next word.
+ * Enables and disables mirroring of a volume at an operator's request. Before a working mirror is stopped, the standby
+ * is told that the primary will be standalone. Otherwise the standby would consider its replica up to date if this
+ * appliance failed before its next heartbeat.
  */
 final class Mirroring {
     private Mirroring() {}

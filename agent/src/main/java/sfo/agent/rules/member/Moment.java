@@ -5,13 +5,13 @@ import java.util.Map;
 import sfo.agent.rules.Sign;
 
 /**
- * When something comes in.
+ * The time and circumstances of an input.
  *
- * @param wall for people and for comparison with what others recorded
- * @param nanos monotonic, of this agent: all that is waited for is counted by it
- * @param id unique: what is new in this moment is named after it
- * @param seen by appliance, when anything of it was heard on another channel than the groups' heartbeats
- * @param storable whether the disk takes events: one that can be done without is not stored else
+ * @param wall the wall-clock time, for display and for comparison with times that other appliances recorded
+ * @param nanos this agent's monotonic clock, which measures all timeouts
+ * @param id a unique value from which new identifiers in this decision are derived
+ * @param seen by appliance, when it last responded on a channel other than the groups' heartbeats
+ * @param storable whether events can be written to disk; if not, optional events are skipped
  */
 public record Moment(Instant wall, long nanos, String id, Map<String, Sign> seen, boolean storable) {
     public Moment(Instant wall, long nanos, String id, Map<String, Sign> seen) {

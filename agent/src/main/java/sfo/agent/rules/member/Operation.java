@@ -11,12 +11,13 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.plan.Plan;
 
 /**
- * The operator's wish that is under way; one at a time.
+ * The operator's request that is in progress. Only one runs at a time.
  *
  * @param began by the monotonic clock
- * @param beganAt the same as {@code asks}, by the wall clock
- * @param asks since when, by the monotonic clock, others are waited for, and a sign of life of the failed appliance is one
- * @param saga the one that carries it out, once it is known
+ * @param beganAt the same moment as {@code asks}, by the wall clock
+ * @param asks when the wait for other appliances began, by the monotonic clock; only later responses of the failed
+ *     appliance count
+ * @param saga the saga that carries out the request, once it is known
  */
 public record Operation(
         String wish, Wish what, long began, Instant beganAt, long asks, Optional<String> saga, Stage stage) {

@@ -19,7 +19,10 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.peer.Hello;
 import sfo.protocol.plan.Plan;
 
-/** Serving again what is held already: confirmed by peers, said by an operator, or after an undo that came to nothing. */
+/**
+ * Resumes a group whose claim this appliance already holds: after peers confirm the claim, at an operator's request, or
+ * after a failed undo.
+ */
 final class Resuming {
     /** A config backup of the one that was given a group is here within a second or two. */
     private static final Duration GIVEN = Duration.ofSeconds(20);
@@ -62,9 +65,7 @@ final class Resuming {
         if (t.isPast(t.operation.orElseThrow().asks() + CONFIRMED.toNanos())) {
             t.finish(Answer.of(
                     ExitCode.NEEDS_ATTENTION,
-                    "the undo did not come about: " + undo.why() + "; under its lease " + t.me.self()
-                            + " serves nothing before another member confirms that it holds group " + t.me.group()
-                            + ": sfo members; if none is alive: sfo resume " + t.me.group()));
+                    "the undo failed: " + undo.why() + ". Because of the lease, " + t.me.self() + " does not serve group " + t.me.group() + " until another member confirms its claim. To check the members, run: sfo members; if all other members are down, run: sfo resume " + t.me.group()));
         }
     }
 
@@ -86,7 +87,7 @@ final class Resuming {
     static void restore(Turn t, Wish.Restore r) {
         if (t.exists()) {
             t.finish(Answer.refused(
-                    "a peer has just supplied group " + t.me.group() + "; see: sfo status " + t.me.group(), List.of()));
+                    "cannot restore group " + t.me.group() + ": its definition was just received from a peer. No changes were made. For details, run: sfo status " + t.me.group(), List.of()));
             return;
         }
         long generation = Math.max(
@@ -101,7 +102,7 @@ final class Resuming {
         if (t.holds() && (!t.broken.isEmpty() || !r.skip().equals(t.state().skipped()))) {
             Serving.takeDown(t);
         } else if (t.holds()) {
-            t.finish(Answer.refused("group " + t.me.group() + " is served by " + t.me.self() + " already", List.of()));
+            t.finish(Answer.refused("nothing to resume: " + t.me.self() + " is already serving group " + t.me.group(), List.of()));
         } else if (!t.named()) {
             t.finish(MemberRules.wrongAppliance(t, "resume"));
         } else {
@@ -120,7 +121,7 @@ final class Resuming {
         GroupRules.unguarded(t.definition(), t.otherMembers(), said.keySet(), r.by().reason())
                 .ifPresent(reasons::add);
         if (!reasons.isEmpty()) {
-            t.finish(Answer.refused("refused, nothing was touched", reasons));
+            t.finish(Answer.refused("cannot resume " + t.me.group() + ": another appliance may be serving it. No changes were made.", reasons));
         } else if (t.state().openOperation().isPresent() || !t.named()) {
             t.finish(MemberRules.wrongAppliance(t, "resume"));
         } else {
@@ -152,11 +153,11 @@ final class Resuming {
 
     /** This appliance serves again, if nobody else claimed meanwhile; only then the operator is answered. */
     static void afterUndo(Turn t, SagaState saga, String why) {
-        t.act(new Act.Warn("undo of " + t.me.group() + " did not come about: " + why));
+        t.act(new Act.Warn("undo of " + t.me.group() + " failed: " + why));
         if (!t.named()) {
             t.finish(Answer.of(
                     ExitCode.NEEDS_ATTENTION,
-                    "the undo did not come about, and " + t.heldBy() + " now: sfo status " + t.me.group()));
+                    "the undo failed, and " + t.heldBy() + "; for details, run: sfo status " + t.me.group()));
             return;
         }
         if (!saga.isOf(t.me.boot())) {
@@ -177,14 +178,14 @@ final class Resuming {
         Optional<String> open = t.state().openOperation();
         if (t.handOver.unknown()) {
             HandingOver.over(t, false, why);
-            t.reply(wish, Answer.done(t.me.self() + " serves group " + t.me.group() + " again; see: sfo status"));
+            t.reply(wish, Answer.done(t.me.self() + " is resuming group " + t.me.group() + "; to follow progress, run: sfo status"));
         } else if (t.state().conflict().isPresent() && !t.mayServe()) {
             t.reply(wish, MemberRules.onlyVotes(t, "resolve"));
         } else if (t.state().conflict().isPresent()) {
             t.claimMade(t.nextClaim(t.me.self()), why);
             // the other claim's holder may have made another one of the same version
             t.define(t.definition());
-            t.reply(wish, Answer.done(t.me.self() + " holds group " + t.me.group() + " now"));
+            t.reply(wish, Answer.done(t.me.self() + " now holds the claim for group " + t.me.group()));
         } else if (open.isPresent() && t.operation.isEmpty()) {
             t.act(new Act.AskSaga(wish, r, open.get()));
         } else if (t.state().abstains()) {
@@ -204,7 +205,7 @@ final class Resuming {
         boolean stuck =
                 is.ended().filter(e -> e.outcome() == Outcome.NEEDS_ATTENTION).isPresent();
         if (is.opened().isPresent() && !stuck) {
-            t.reply(wish, Answer.of(ExitCode.BUSY, saga + " is still under way"));
+            t.reply(wish, Answer.of(ExitCode.BUSY, saga + " is still in progress"));
             return;
         }
         String why = "resolved by " + r.by().user();
@@ -213,7 +214,7 @@ final class Resuming {
         }
         giveClaimBack(t, why);
         t.store(n -> new GroupEvent.OperationEnded(n, saga, why, t.now.wall()));
-        t.reply(wish, Answer.done(saga + " is closed; its open items are yours"));
+        t.reply(wish, Answer.done(saga + " is closed; clean up any remaining items manually"));
     }
 
     /** A failover that comes to nothing names the old holder, so that it may serve when it returns. */
@@ -294,11 +295,11 @@ final class Resuming {
             return;
         }
         if (t.me.repaired().isPresent()) {
-            t.act(new Act.Warn("what " + saga + " did is not in the journal, which was repaired"));
+            t.act(new Act.Warn("the repaired journal has no record of operation " + saga));
             return;
         }
-        giveClaimBack(t, "rollback: it never began");
-        t.store(n -> new GroupEvent.OperationEnded(n, saga, "never began", t.now.wall()));
+        giveClaimBack(t, "rollback: the operation never started");
+        t.store(n -> new GroupEvent.OperationEnded(n, saga, "never started", t.now.wall()));
         if (t.operation.filter(o -> o.is(saga)).isPresent()) {
             t.finish(Answer.of(ExitCode.ROLLED_BACK, MemberRules.NOT_WRITTEN));
         }

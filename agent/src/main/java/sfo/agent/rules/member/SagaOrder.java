@@ -9,7 +9,7 @@ import sfo.protocol.events.SagaEvent;
 import sfo.protocol.model.Claim;
 import sfo.protocol.plan.Plan;
 
-/** What a saga is told by its group's member. */
+/** A command from a group member to its saga. */
 public sealed interface SagaOrder {
     /** @param openUntil where it needs a permit: by the monotonic clock, until when it may open */
     record Open(

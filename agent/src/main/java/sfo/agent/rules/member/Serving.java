@@ -6,7 +6,7 @@ import java.util.Optional;
 import sfo.agent.rules.SagaInput;
 import sfo.protocol.events.GroupEvent;
 
-/** A holder looks now and then whether what it serves is still as it was served. */
+/** Periodically checks, on the active appliance, that the group's resources are still in place. */
 final class Serving {
     private static final Duration WELL = Duration.ofSeconds(60);
     static final Duration BROKEN = Duration.ofSeconds(5);
@@ -38,7 +38,7 @@ final class Serving {
         }
         if (!in.broken().equals(t.broken)) {
             t.act(new Act.Warn("group " + t.me.group() + ": "
-                    + (in.broken().isEmpty() ? "everything is served again" : String.join("; ", in.broken()))));
+                    + (in.broken().isEmpty() ? "all resources are online again" : String.join("; ", in.broken()))));
         }
         t.broken = in.broken();
     }
@@ -50,7 +50,7 @@ final class Serving {
         t.carriedOutBy(saga);
         t.stage(new Operation.Stage.TakingDown());
         t.store(n -> new GroupEvent.OperationReopened(n, saga, "resume", t.now.wall()));
-        t.saga(saga, new SagaInput.Release("taken down, to be served again"));
+        t.saga(saga, new SagaInput.Release("stopped for a restart"));
     }
 
     /** Whether that is so; then it is served again. */

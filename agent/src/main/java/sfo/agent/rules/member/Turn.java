@@ -35,7 +35,7 @@ import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.plan.Plan;
 
-/** One decision in the making: what the member knows, as it changes, and what is to be stored and done in the end. */
+/** The context of one decision: the member's changing state, and the events and effects collected so far. */
 final class Turn {
     final Member me;
     final Moment now;
@@ -235,7 +235,7 @@ final class Turn {
     /** As the holder, who alone changes what a group is. */
     void define(GroupDefinition changed) {
         if (!named()) {
-            throw new IllegalStateException(heldBy() + ", and not " + me.self() + "'s to change");
+            throw new IllegalStateException(heldBy() + ", so " + me.self() + " cannot change it");
         }
         store(n -> new GroupEvent.Defined(n, changed.under(state.claim().generation()), now.wall()));
     }
@@ -247,7 +247,7 @@ final class Turn {
         }
         if (isOwnProposal(claim)) {
             // else it would serve by votes that came when its operator was told that nothing came of it
-            claimGivenBack(state.claim().appliance(), claim, "given up before " + why);
+            claimGivenBack(state.claim().appliance(), claim, "proposal already abandoned when " + why);
             return;
         }
         claimMade(claim, why);
@@ -289,7 +289,7 @@ final class Turn {
     void abstain(String why, Instant since) {
         store(n -> new GroupEvent.Abstained(n, why, since));
         act(new Act.Warn(
-                me.self() + " abstains in group " + me.group() + " until it has heard all other members: " + why));
+                me.self() + " does not vote in group " + me.group() + " until it has heard from all other members: " + why));
     }
 
     void act(Act act) {
@@ -392,6 +392,6 @@ final class Turn {
     }
 
     String heldBy() {
-        return "group " + me.group() + " is held by " + state.claim().tag();
+        return "group " + me.group() + " is now claimed by " + state.claim().tag();
     }
 }

@@ -13,7 +13,7 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Reason;
 import sfo.protocol.peer.GroupMessage;
 
-/** On the survivor, while it still serves: brings home up to date, then begins to hand over. */
+/** An undo on the active appliance, while it still serves: resyncs the home, then starts the handover. */
 final class Undoing {
     private Undoing() {}
 
@@ -26,8 +26,7 @@ final class Undoing {
         if (home.equals(t.me.self()) && u.request().acceptLoss() && !u.request().dryRun()) {
             // it was served here again without what another member wrote
             t.act(new Act.AcceptLoss(true));
-            t.finish(Answer.done(home + " serves group " + t.me.group()
-                    + " already; what others wrote alone is given up: they keep it aside, and are mirrored to again. See: sfo cdp show "
+            t.finish(Answer.done(home + " is already serving group " + t.me.group() + ". Diverged writes on the other members will be discarded and saved as split-brain copies, and their replicas resynced. To follow progress, run: sfo cdp show "
                     + t.me.group()));
             return;
         }
@@ -64,7 +63,7 @@ final class Undoing {
     }
 
     private static Answer servesOn(Turn t, List<Reason> reasons) {
-        return Answer.refused("refused, " + t.me.self() + " serves on", reasons);
+        return Answer.refused("cannot undo the failover of " + t.me.group() + ". " + t.me.self() + " is still serving the group.", reasons);
     }
 
     static void mirroring(Turn t, Operation.Stage.Mirroring s, Wish.Undo u) {
@@ -77,7 +76,7 @@ final class Undoing {
         // one that falls silent is waited for like a mirror: its disk is busy with what it keeps aside, or its agent
         // restarts
         Optional<String> behind =
-                beat.isPresent() ? UndoRules.notYetMirrored(t.mirrors, beat) : Optional.of(s.to() + " is not heard");
+                beat.isPresent() ? UndoRules.notYetMirrored(t.mirrors, beat) : Optional.of(s.to() + " is not responding");
         if (behind.isPresent()) {
             List<MirrorState> home = beat.map(GroupMessage.Beat::mirrors).orElse(s.home());
             boolean moves = UndoRules.isCopied(t.mirrors) || !home.equals(s.home());
@@ -90,17 +89,16 @@ final class Undoing {
                         beat.isEmpty()
                                 ? servesOn(t, reasons)
                                 : Answer.refused(
-                                        t.me.self() + " serves on: nothing was mirrored to " + s.to() + " for "
-                                                + idle.toSeconds() + " s; " + behind.get() + " (" + details(t) + ")",
+                                        "cannot undo the failover of " + t.me.group() + ": the resync to " + s.to() + " made no progress for " + idle.toSeconds() + " s; " + behind.get() + " (" + details(t) + "). " + t.me.self() + " is still serving the group.",
                                         List.of()));
             } else {
-                t.show("resync", "brings " + s.to() + " up to date", "running", 0, behind.get());
+                t.show("resync", "Resync " + s.to(), "running", 0, behind.get());
             }
             return;
         }
         t.show(
                 "resync",
-                s.to() + " has everything",
+                s.to() + " is up to date",
                 "done",
                 t.millisSince(t.operation.orElseThrow().began()),
                 "");

@@ -8,7 +8,7 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.model.GroupDefinition;
 
-/** What operators can want of a group. */
+/** An operator's request for a group. */
 public sealed interface Wish {
     record Create(GroupDefinition definition, Operator by) implements Wish {}
 

@@ -1,6 +1,6 @@
 /**
- * What a member of a group decides: from what it remembers, what dies with its agent, and what comes in, to what is
- * stored and what is to be done. {@link sfo.agent.rules.member.MemberRules} is the way in. Pure, like all rules.
+ * The decisions of a group member: from its stored state, its in-memory state and an input to the events to store and
+ * the effects to perform. The entry point is {@link sfo.agent.rules.member.MemberRules}. Pure, like all rules.
  */
 @NullMarked
 package sfo.agent.rules.member;
