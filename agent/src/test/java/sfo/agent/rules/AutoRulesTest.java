@@ -90,21 +90,21 @@ class AutoRulesTest {
         assertThat(AutoRules.with(btrfs(), sync("btrfs://vault/srv")).services())
                 .hasSize(1);
         assertThatThrownBy(() -> AutoRules.with(btrfs(), sync("zfs://vault/back/tank")))
-                .hasMessageContaining("one with zfs for a sync to zfs://vault/back/tank; this one has btrfs");
+                .hasMessageContainingAll("with zfs", "zfs://vault/back/tank", "has btrfs", "--fs zfs");
     }
 
     @Test
     void namesAreUniqueVolumesThereAndSchedulesDue() {
         GroupDefinition one = AutoRules.with(btrfs(), snap("s", 3, 0));
-        assertThatThrownBy(() -> AutoRules.with(one, snap("s", 4, 0))).hasMessageContaining("does not have yet");
+        assertThatThrownBy(() -> AutoRules.with(one, snap("s", 4, 0))).hasMessageContaining("does not already use");
         assertThatThrownBy(() -> AutoRules.with(one, Sample.scrub("t", "pool", "@daily", NOON)))
                 .hasMessageContaining("\"pool\": expected one of tank");
         assertThatThrownBy(() -> AutoRules.with(one, Sample.scrub("t", "tank", "0 0 31 2 *", NOON)))
-                .hasMessageContaining("due at all");
+                .hasMessageContainingAll("0 0 31 2 *", "future");
         assertThatThrownBy(() -> AutoRules.without(one, "t")).hasMessageContaining("\"t\": expected one of s");
         assertThat(AutoRules.without(one, "s").services()).isEmpty();
         assertThatThrownBy(() -> DefinitionRules.withoutVolume(one.withShares(List.of()), "tank"))
-                .hasMessageContaining("auto-services; it has s");
+                .hasMessageContainingAll("auto-services", "remove s");
     }
 
     @Test
@@ -226,7 +226,7 @@ class AutoRulesTest {
                 .contains("2");
         assertThatThrownBy(() -> AutoRules.common(sync, List.of("4"), List.of("1", "2")))
                 .hasMessageContaining("it has 1, 2")
-                .hasMessageContaining("sent anew");
+                .hasMessageContaining("full copy");
     }
 
     @Test

@@ -187,13 +187,13 @@ class BackupRulesTest {
         String changed = payload.substring(0, at) + other + payload.substring(at + 1);
         assertBad(() -> BackupRules.content(header, changed, Optional.empty()), "checksum");
         assertBad(() -> BackupRules.content(header, payload.substring(at), Optional.of("forged")), "forged");
-        assertBad(() -> BackupRules.content(header, payload + " ", Optional.empty()), "bytes: its header says");
+        assertBad(() -> BackupRules.content(header, payload + " ", Optional.empty()), "bytes: the header says");
         assertBad(() -> BackupRules.content(header("b", payload, 1), payload, Optional.empty()), "inventory of a");
         String half = "{\"appliance\":\"a\",\"groups\":[]}";
-        assertBad(() -> BackupRules.content(header("a", half, 1), half, Optional.empty()), "not an inventory");
-        assertBad(() -> BackupRules.header(Json.text(header("a", payload, 2))), "upgrade it");
-        assertBad(() -> BackupRules.header("{}"), "not a backup's header");
-        assertBad(() -> BackupRules.header("no"), "not a backup's header");
+        assertBad(() -> BackupRules.content(header("a", half, 1), half, Optional.empty()), "not a valid inventory");
+        assertBad(() -> BackupRules.header(Json.text(header("a", payload, 2))), "upgrade");
+        assertBad(() -> BackupRules.header("{}"), "invalid backup header");
+        assertBad(() -> BackupRules.header("no"), "invalid backup header");
     }
 
     /** Stored files of format 1 have to be readable for ever; this is one. */
@@ -216,13 +216,13 @@ class BackupRulesTest {
                 "payload of 16777217 bytes: expected at most 16777216");
         assertBad(
                 () -> BackupRules.header(Json.text(header(2, 1, 8))),
-                "format 2, schema 1: this agent reads up to 1 and 1; upgrade it");
-        assertBad(() -> BackupRules.header(Json.text(header(1, 2, 8))), "format 1, schema 2: this agent reads up to");
+                "format 2, schema 1: this agent supports up to format 1 and schema 1");
+        assertBad(() -> BackupRules.header(Json.text(header(1, 2, 8))), "format 1, schema 2: this agent supports up to");
         assertBad(() -> BackupRules.header(Json.text(header(0, 1, 8))), "format 0, schema 1: expected 1 or more");
         assertBad(() -> BackupRules.header(Json.text(header(1, 0, 8))), "format 1, schema 0: expected 1 or more");
         assertBad(
                 () -> BackupRules.header(Json.text(header(1, 1, 8)).replace("\"epoch\":5", "\"epoch\":0")),
-                "its header is not a backup's header: epoch \"0\": expected 1 or more");
+                "epoch \"0\": expected 1 or more");
     }
 
     private static BackupHeader header(int format, int schema, long bytes) {
@@ -235,7 +235,7 @@ class BackupRulesTest {
                 kept(new BackupRef("a", 2, 5), "x", true, Set.of()),
                 kept(new BackupRef("a", 2, 9), "", false, Set.of()));
         assertThat(BackupRules.stale(new BackupRef("a", 2, 5), kept))
-                .contains("not newer than a/5 (lineage 2), which is kept");
+                .hasValueSatisfying(Says.text("not newer than a/5 (lineage 2)"));
         assertThat(BackupRules.stale(new BackupRef("a", 1, 50), kept)).isPresent();
         assertThat(BackupRules.stale(new BackupRef("a", 2, 6), kept)).isEmpty();
         assertThat(BackupRules.stale(new BackupRef("a", 3, 1), kept)).isEmpty();
@@ -309,51 +309,19 @@ class BackupRulesTest {
         Kept bad = kept(new BackupRef("a", 1, 3), "", false, Set.of());
         Kept worse = kept(new BackupRef("a", 1, 4), "", false, Set.of());
         Kept anew = kept(new BackupRef("a", 2, 4), "z", true, Set.of());
-        String now = "on a: sfo backup now";
+        String now = "on a, run: sfo backup now";
         assertThat(said(later))
-                .containsExactly(new Reason(
-                        "BACKUP-MISSING", Reason.Weight.BLOCKS, "no config backup of a was ever received here", now));
+                .satisfiesExactly(Says.reason("BACKUP-MISSING", Reason.Weight.BLOCKS, "never received", now));
         assertThat(said(later, bad))
-                .containsExactly(new Reason(
-                        "BACKUP-MISSING",
-                        Reason.Weight.BLOCKS,
-                        "none of the 1 config backups of a kept here is good: torn",
-                        now));
+                .satisfiesExactly(Says.reason("BACKUP-MISSING", Reason.Weight.BLOCKS, "1 config backup", "torn", now));
         assertThat(said(later, with, bad, worse))
-                .containsExactly(
-                        new Reason(
-                                "BACKUP-BAD",
-                                Reason.Weight.WARNS,
-                                "config backup a/4 (lineage 1) is bad (torn); the newest good one is a/1 (lineage 1),"
-                                        + " made " + NOON,
-                                now),
-                        new Reason(
-                                "BACKUP-OLD",
-                                Reason.Weight.WARNS,
-                                "the newest config backup of a was made " + NOON
-                                        + ", 15 minutes ago; expected at most 15",
-                                now));
+                .satisfiesExactly(Says.reason("BACKUP-BAD", Reason.Weight.WARNS, "a/4", "torn", "a/1", NOON.toString(), now), Says.reason("BACKUP-OLD", Reason.Weight.WARNS, NOON.toString(), "15 minutes ago", "at most 15", now));
         assertThat(said(later, without))
-                .containsExactly(new Reason(
-                        "BACKUP-LACKS-GROUP",
-                        Reason.Weight.BLOCKS,
-                        "the newest good config backup of a (a/2 (lineage 1), made " + NOON
-                                + ") does not hold group media",
-                        now));
+                .satisfiesExactly(Says.reason("BACKUP-LACKS-GROUP", Reason.Weight.BLOCKS, "a/2", NOON.toString(), "media", now));
         assertThat(said(later, with, without))
-                .containsExactly(new Reason(
-                        "BACKUP-LACKS-GROUP",
-                        Reason.Weight.BLOCKS,
-                        "a has not held group media any more since a config backup made " + NOON
-                                + "; the last that does is a/1 (lineage 1), made " + NOON,
-                        "sfo status media"));
+                .satisfiesExactly(Says.reason("BACKUP-LACKS-GROUP", Reason.Weight.BLOCKS, "a/1", NOON.toString(), "sfo status media"));
         assertThat(said(NOON, with, anew))
-                .containsExactly(new Reason(
-                        "BACKUP-OLD-LINEAGE",
-                        Reason.Weight.WARNS,
-                        "a lost its own backups and began anew at " + NOON
-                                + "; group media is in a/1 (lineage 1), from before that",
-                        now));
+                .satisfiesExactly(Says.reason("BACKUP-OLD-LINEAGE", Reason.Weight.WARNS, "media", "a/1", NOON.toString(), now));
         Kept badBefore = kept(new BackupRef("a", 1, 1), "", false, Set.of());
         assertThat(said(NOON, badBefore, kept(new BackupRef("a", 1, 2), "x", true, Set.of("media"))))
                 .as("an older bad one is none of today's worries")

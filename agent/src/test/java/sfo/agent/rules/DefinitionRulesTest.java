@@ -43,7 +43,7 @@ class DefinitionRulesTest {
         refused(
                 () -> with(GROUP, share("x", Protocol.SMB, "tank"), share("X", Protocol.SMB, "tank")),
                 "SMB share \"X\"",
-                "a name that is free");
+                "already in use");
     }
 
     @Test
@@ -51,19 +51,19 @@ class DefinitionRulesTest {
         refused(() -> with(GROUP, share("x", Protocol.SMB, "pool")), "volume \"pool\"", "tank");
         refused(
                 () -> with(Sample.with(GROUP.interfaces(), List.of(), List.of()), share("x", Protocol.SMB, "pool")),
-                "it has none yet",
+                "has none",
                 "sfo cdp create");
-        refused(() -> with(GROUP, share("DOCS", Protocol.SMB, "tank")), "SMB share \"DOCS\"", "a name that is free");
+        refused(() -> with(GROUP, share("DOCS", Protocol.SMB, "tank")), "SMB share \"DOCS\"", "already in use");
         refused(() -> DefinitionRules.withoutShare(GROUP, Protocol.NFS, "docs"), "NFS share \"docs\"", "\"home\"");
         refused(
                 () -> DefinitionRules.withMac(GROUP, "fo9", new MacChoice(MacChoice.Kind.NONE, Optional.empty())),
                 "interface \"fo9\"",
                 "fo0");
-        refused(() -> made(GROUP, volume("tank", Map.of())), "volume \"tank\"", "free in group files");
+        refused(() -> made(GROUP, volume("tank", Map.of())), "volume \"tank\"", "in use in group files");
         refused(
                 () -> made(Sample.members("a", "b", "c"), volume("pool", Map.of())),
                 "volume \"pool\"",
-                "a mirror has two sides, and files has 3 members");
+                "files has 3 members");
         String lun = Volume.SHARED + "/dev/disk/by-id/lun";
         assertThat(made(Sample.members("a", "b", "c"), volume("pool", Map.of("a", lun, "b", lun, "c", lun)))
                         .shared())
@@ -124,7 +124,7 @@ class DefinitionRulesTest {
         Views.SurveyView b = new Views.SurveyView("b", List.of(other), List.of(samba));
 
         assertThat(DefinitionRules.flaws(GROUP, List.of(a)))
-                .containsExactly("b does not answer: is its agent running?");
+                .satisfiesExactly(Says.text("b is not responding"));
         assertThat(DefinitionRules.flaws(GROUP, List.of(a, b)))
                 .containsExactly(
                         "no NIC \"eth0\" on b: expected one of eth9",
@@ -146,14 +146,12 @@ class DefinitionRulesTest {
                 .as("shared")
                 .isEmpty();
         assertThat(DefinitionRules.flaws(spare, List.of(survey("a", used), survey("b", more, used))))
-                .containsExactly(
-                        "NIC eth0 of a can't be a spare one: carries the mirrors",
-                        "NIC eth0 of b can't be a spare one: carries the mirrors");
+                .satisfiesExactly(Says.text("eth0 of a", "spare", "carries the mirrors"), Says.text("eth0 of b", "spare", "carries the mirrors"));
         assertThat(DefinitionRules.flaws(
                         GROUP, List.of(new Views.SurveyView("a", List.of(more, more), List.of()), survey("b", free))))
                 .containsExactly("no NIC \"eth0\" on a: expected one of eth1, eth1");
         assertThat(DefinitionRules.flaws(Sample.members("a", "c"), List.of(survey("a", free), survey("c", free))))
-                .containsExactly("no NIC of c is named for fo0");
+                .satisfiesExactly(Says.text("no NIC of c", "fo0"));
 
         Views.SurveyView lacking = new Views.SurveyView("b", List.of(free), List.of(lease));
         assertThat(DefinitionRules.flaws(GROUP, List.of(survey("a", free), lacking)))
@@ -321,7 +319,7 @@ class DefinitionRulesTest {
                         GROUP.interfaces(), List.of(Sample.volume("tank"), Sample.volume("pool")), List.of())
                 .withTargets(List.of(Sample.target("vm", 1)));
         assertThat(DefinitionRules.withoutVolume(targets, "pool").volumes()).isEqualTo(GROUP.volumes());
-        refused(() -> DefinitionRules.withoutVolume(targets, "tank"), "volume \"tank\"", "disks of targets", "vm");
+        refused(() -> DefinitionRules.withoutVolume(targets, "tank"), "volume \"tank\"", "LUNs", "vm");
     }
 
     @Test

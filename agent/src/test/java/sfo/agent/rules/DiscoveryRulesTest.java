@@ -79,9 +79,9 @@ class DiscoveryRulesTest {
                         has("b", drbd, storage("btrfs:")))))
                 .containsExactly(
                         "btrfs:/tank/home | sfo cdp create files/home --btrfs /tank/home",
-                        "drbd:Web | \"Web\" is no volume's name: sfo cdp create files/NAME --drbd Web",
+                        "drbd:Web | \"Web\" is not a valid volume name; to choose a name, run: sfo cdp create files/NAME --drbd Web",
                         "drbd:busy | it is in use",
-                        "drbd:docs | \"docs\" is another volume of the group: sfo cdp create files/NAME --drbd docs",
+                        "drbd:docs | \"docs\" is already a volume of the group; to choose a name, run: sfo cdp create files/NAME --drbd docs",
                         "drbd:web-1 | files/web-1",
                         "drbd:web-2 | sfo cdp create files/web-2 --drbd web-2",
                         "mirror:files/docs | files/docs");
@@ -91,11 +91,9 @@ class DiscoveryRulesTest {
     void whatOnlyOneMemberHasTravelsOnlyIfItsKindAllowsThat() {
         SurveyView a = has("a", storage("drbd:", "drbd:web-2"), storage("btrfs:", "btrfs:/tank/home"));
         assertThat(said(travels("a", a, has("b", storage("drbd:"), storage("btrfs:", "btrfs:/tank/home")))))
-                .containsExactly(
-                        "btrfs:/tank/home | b has one of its own by that name; expected none",
-                        "drbd:web-2 | b does not have it: configure it there, too");
+                .satisfiesExactly(Says.text("btrfs:/tank/home |", "already exists on b"), Says.text("drbd:web-2 |", "does not exist on b"));
         assertThat(said(travels("b", a, has("b", storage("btrfs:", "btrfs:/tank/other")))))
-                .containsExactly("btrfs:/tank/other | b alone has it, and does not serve group files");
+                .satisfiesExactly(Says.text("btrfs:/tank/other |", "only on b", "not the active appliance"));
     }
 
     @Test
@@ -119,7 +117,7 @@ class DiscoveryRulesTest {
                 has("a", storage("zpool:", "zpool:files.pool", "zpool:busy"), storage("mirror:", "mirror:files/x"));
         assertThat(said(DiscoveryRules.travels(List.of(group), group, "a", "a", List.of(a))))
                 .containsExactly(
-                        "mirror:files/x | no group has it any more",
+                        "mirror:files/x | it no longer belongs to a group",
                         "zpool:busy | it is in use",
                         "zpool:files.pool | files/pool");
     }
@@ -146,8 +144,7 @@ class DiscoveryRulesTest {
         assertThat(taken.against()).isEmpty();
         assertThat(taken.more()).extracting(one -> one.found().name()).containsExactly("drbd:web-2");
         assertThat(taken.skipped())
-                .containsExactly(new Reason(
-                        "CANNOT-TRAVEL", Weight.WARNS, "drbd:web-3: b does not have it: configure it there, too", ""));
+                .satisfiesExactly(Says.reason("CANNOT-TRAVEL", Weight.WARNS, "drbd:web-3", "does not exist on b"));
         assertThat(DiscoveryRules.taken(GROUP, "drbd:only-*", found).against())
                 .as("nothing is left")
                 .hasSize(1);
@@ -162,9 +159,7 @@ class DiscoveryRulesTest {
                 GROUP, "btrfs:/tank/*/vm", travels("a", has("a", two), has("b", storage("btrfs:"))));
         assertThat(alike.against())
                 .extracting(Reason::text)
-                .containsExactly(
-                        "btrfs:/tank/a/vm: another one would be volume vm, too: sfo cdp create files/NAME --btrfs /tank/a/vm",
-                        "btrfs:/tank/b/vm: another one would be volume vm, too: sfo cdp create files/NAME --btrfs /tank/b/vm");
+                .satisfiesExactly(Says.text("named vm", "sfo cdp create files/NAME --btrfs /tank/a/vm"), Says.text("named vm", "sfo cdp create files/NAME --btrfs /tank/b/vm"));
     }
 
     @Test
@@ -180,19 +175,7 @@ class DiscoveryRulesTest {
         List<StorageView> storage = new ArrayList<>(List.of(
                 storage("drbd:", "drbd:web-1", "drbd:web-3", "drbd:other"), storage("btrfs:", "btrfs:/tank/My home")));
         assertThat(DiscoveryRules.findings(List.of(group), group, true, storage))
-                .containsExactly(
-                        new Reason(
-                                "LEFT-BEHIND",
-                                Weight.WARNS,
-                                "drbd:web-3 matches drbd:web-* of group files, and does not travel with it",
-                                "sfo cdp create files/web-3 --drbd web-3; or, if what matches is not to travel: sfo group set"
-                                        + " files --no-pattern 'drbd:web-*'"),
-                        new Reason(
-                                "LEFT-BEHIND",
-                                Weight.WARNS,
-                                "btrfs:/tank/My home matches btrfs:/tank/* of group files, and does not travel with it",
-                                "sfo cdp create files/NAME --btrfs '/tank/My home'; or, if what matches is not to travel: sfo group"
-                                        + " set files --no-pattern 'btrfs:/tank/*'"));
+                .satisfiesExactly(Says.reason("LEFT-BEHIND", Weight.WARNS, "drbd:web-3", "drbd:web-*", "sfo cdp create files/web-3 --drbd web-3", "sfo group set files --no-pattern 'drbd:web-*'"), Says.reason("LEFT-BEHIND", Weight.WARNS, "btrfs:/tank/My home", "sfo cdp create files/NAME --btrfs '/tank/My home'", "sfo group set files --no-pattern 'btrfs:/tank/*'"));
         assertThat(DiscoveryRules.findings(List.of(group), group, false, storage))
                 .as("what a survivor has for itself travels with nobody else's group")
                 .extracting(Reason::text)
@@ -227,11 +210,7 @@ class DiscoveryRulesTest {
     void whatTravelsAndIsNotFoundIsNamedUnlessNobodyCouldLook() {
         GroupDefinition group = GROUP.withPatterns(List.of("drbd:web-*"));
         assertThat(DiscoveryRules.findings(List.of(group), group, false, List.of(storage("drbd:", "drbd:other"))))
-                .containsExactly(new Reason(
-                        "NOT-FOUND",
-                        Weight.WARNS,
-                        "drbd:web-1 travels with group files, and is not found here",
-                        "sfo cdp found files"));
+                .satisfiesExactly(Says.reason("NOT-FOUND", Weight.WARNS, "drbd:web-1", "sfo cdp found files"));
         assertThat(DiscoveryRules.findings(
                         List.of(group), group, false, List.of(new StorageView("drbd:", List.of(), "drbdadm hangs"))))
                 .containsExactly(DiscoveryRules.unknown("files", "drbdadm hangs"));

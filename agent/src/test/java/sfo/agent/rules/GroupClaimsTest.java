@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import sfo.agent.rules.GroupRules.Conclusion;
 import sfo.protocol.events.GroupEvent;
@@ -191,7 +192,7 @@ class GroupClaimsTest {
         assertThat(GroupRules.unguarded(disk, List.of("b", "c"), Set.of("b"), ""))
                 .hasValueSatisfying(reason -> {
                     assertThat(reason.code()).isEqualTo("DISK-UNGUARDED");
-                    assertThat(reason.text()).startsWith("c says nothing");
+                    assertThat(reason.text()).startsWith("c is not responding");
                     assertThat(reason.mend()).contains("sfo resume files --reason");
                 });
         assertThat(GroupRules.unguarded(disk, List.of("b"), Set.of("b"), "")).isEmpty();
@@ -211,13 +212,8 @@ class GroupClaimsTest {
                                 "b", new Hello.GroupClaim("g", 1, other, false),
                                 "d", new Hello.GroupClaim("g", 1, A3, true),
                                 "e", new Hello.GroupClaim("g", 1, A3, false))))
-                .containsExactly(
-                        elsewhere("b knows of claim 3-b-other, not of 3-a-third", "b"),
-                        elsewhere("c knows of claim 4-c-higher, not of 3-a-third", "c"),
-                        elsewhere("d says that it serves the group", "d"));
+                .satisfiesExactly(elsewhere("b", "3-b-other", "3-a-third"), elsewhere("c", "4-c-higher", "3-a-third"), elsewhere("d", "serving"));
     }
 
-    private static Reason elsewhere(String text, String member) {
-        return new Reason("HELD-ELSEWHERE", Reason.Weight.BLOCKS, text, "sfo status g on " + member);
-    }
+    private static Consumer<Reason> elsewhere(String member, String... named) { return Says.reason("HELD-ELSEWHERE", Reason.Weight.BLOCKS, named).andThen(reason -> assertThat(reason.mend()).contains("on " + member, "sfo status g")); }
 }

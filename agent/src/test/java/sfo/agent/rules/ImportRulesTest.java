@@ -57,10 +57,10 @@ class ImportRulesTest {
     @CsvSource(delimiter = '|', textBlock = """
             SMB | x          | /var/x     | --root /var=VOLUME
             SMB | x          | /tank      | --root /tank=tank:data
-            SMB | DOCS       | /srv/x     | one that no SMB share has yet
+            SMB | DOCS       | /srv/x     | no other SMB share
             SMB | My Docs    | /srv/x     | 1 to 80 letters
-            NFS |            | /srv/home  | one that no NFS share has yet
-            SMB | x          | /srv/gone  | folder gone of volume tank: copy them there first
+            NFS |            | /srv/home  | no other NFS share
+            SMB | x          | /srv/gone  | directory gone of volume tank
             """)
     void whatCanNotBeTakenSaysWhy(Protocol protocol, String name, String path, String why) {
         Import.View view = decided(found(protocol, name == null ? "" : name, path));

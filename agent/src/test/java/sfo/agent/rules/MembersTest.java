@@ -105,9 +105,9 @@ class MembersTest {
     void whatMakesNoSenseIsRefusedByName() {
         assertRefused(() -> change(BARE, "", "b"), "member", "b", "none of a, b");
         assertRefused(() -> change(BARE, "z", ""), "member", "z", "one of a, b");
-        assertRefused(() -> change(BARE, "b", "c"), "b", "does not serve the group");
+        assertRefused(() -> change(BARE, "b", "c"), "b", "a standby");
         assertRefused(() -> change(BARE, "a", ""), "sfo group replace files a NEW", "sfo group destroy files");
-        assertRefused(() -> change(PAIR, "", "c"), "c", "a mirror has two sides", "tank");
+        assertRefused(() -> change(PAIR, "", "c"), "c", "only two", "tank");
         assertRefused(() -> change(BARE, "", "c", Map.of("fo1", new Nic("x", Nic.Use.SHARED)), Map.of()), "fo1", "fo0");
         assertRefused(() -> change(PAIR, "a", "c", Map.of(), Map.of("pool", "/x")), "pool", "one of tank");
         GroupDefinition watched = BARE.on(new Terms(List.of("w"), Optional.empty()));
@@ -139,7 +139,7 @@ class MembersTest {
                 .as("who leaves is not asked")
                 .isEmpty();
         assertThat(DefinitionRules.flawsOfMembers(BARE, after, List.of(b)))
-                .containsExactly("c does not answer: is its agent running?");
+                .satisfiesExactly(Says.text("c is not responding"));
         assertThat(DefinitionRules.flawsOfMembers(BARE, after, List.of(b, survey("c", List.of("lan7"), false, "a"))))
                 .satisfiesExactly(
                         nic -> assertThat(nic).contains("no NIC", device, "lan7"),

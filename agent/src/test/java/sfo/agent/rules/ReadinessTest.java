@@ -143,7 +143,7 @@ class ReadinessTest {
                     assertThat(reason.code()).isEqualTo("DISK-UNGUARDED");
                     assertThat(reason.text())
                             .contains(
-                                    "volume disk is on /dev/disk/by-id/lun, which a reaches too",
+                                    "volume disk", "/dev/disk/by-id/lun", "shared with a",
                                     "the disk has no persistent reservations");
                     assertThat(reason.mend()).contains("fence {", "--override");
                 });
@@ -201,7 +201,7 @@ class ReadinessTest {
                     assertThat(reason.code().equals(ReadinessRules.BY_SNAPSHOTS))
                             .as("nothing is wrong")
                             .isEqualTo(sync == Sync.REPLICATING);
-                    assertThat(reason.text()).contains("as it was at " + NOON, "after that is not here");
+                    assertThat(reason.text()).contains("snapshot", NOON.toString());
                     assertThat(reason.mend()).contains("sfo failover files --accept-loss");
                 });
             }
@@ -240,7 +240,7 @@ class ReadinessTest {
         assertThat(codes(apart(Sync.INCONSISTENT, late))).containsExactly("MIRROR-UNFIT", "MIRROR-BEHIND");
         Reason reason = apart(Sync.LOST, late).get(1);
         assertThat(reason.weight()).isEqualTo(Weight.LOSSY);
-        assertThat(reason.text()).contains("not of one instant: log is of " + late + ", tank is of " + NOON);
+        assertThat(reason.text()).contains("log dates from " + late, "tank dates from " + NOON);
         for (Volume log : List.of(Sample.subvolume("log"), Sample.dataset("log"))) {
             assertThat(codes(apart(log, Sync.LOST, late)))
                     .as("each snapshot is of its own time anyway")
@@ -435,7 +435,7 @@ class ReadinessTest {
         assertThat(warnings)
                 .extracting(r -> r.code() + " " + r.weight())
                 .containsExactly("WITNESS-SILENT WARNS", "TERMS-CHANGE WARNS");
-        assertThat(warnings.get(0).text()).startsWith("v, which votes");
+        assertThat(warnings.get(0).text()).startsWith("witness v ");
         assertThat(UndoRules.holderReadiness(
                         Sample.group(),
                         "a",

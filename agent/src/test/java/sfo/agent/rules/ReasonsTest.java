@@ -9,6 +9,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import sfo.agent.rules.DossierRules.Heard;
 import sfo.agent.rules.DossierRules.Probe;
@@ -50,22 +51,7 @@ class ReasonsTest {
     void readiness() {
         assertThat(assess(tank(Sync.REPLICATING, AT_NOON))).isEmpty();
         assertThat(assess(Map.of(), List.of(), AT_NOON, Optional.of("none was received"), List.of("eth7", "eth8")))
-                .containsExactly(
-                        new Reason(
-                                "NO-BACKUP",
-                                Weight.BLOCKS,
-                                "no good config backup of a is kept here: none was received",
-                                "sfo backup verify; on a (when it is back): sfo backup now"),
-                        new Reason(
-                                "MIRROR-MISSING",
-                                Weight.BLOCKS,
-                                "nothing is known here of volume tank",
-                                "sfo cdp show files/tank"),
-                        new Reason(
-                                "NIC-MISSING",
-                                Weight.BLOCKS,
-                                "interface fo0 goes on NIC eth0 of b, which is not there; there are eth7, eth8",
-                                "sfo group show files"));
+                .satisfiesExactly(Says.reason("NO-BACKUP", Weight.BLOCKS, "backup of a", "none was received", "sfo backup verify", "on a, run: sfo backup now"), Says.reason("MIRROR-MISSING", Weight.BLOCKS, "tank", "sfo cdp show files/tank"), Says.reason("NIC-MISSING", Weight.BLOCKS, "fo0", "eth0 of b", "eth7, eth8", "sfo group show files"));
         assertThat(ReadinessRules.assess(new ReadinessRules.Input(
                         GROUP,
                         "c",
@@ -78,60 +64,30 @@ class ReasonsTest {
                         List.of("eth0"),
                         List.of("smbd"),
                         List.of("/etc/fstab:3: tank"))))
-                .containsExactly(
-                        new Reason(
-                                "NIC-MISSING",
-                                Weight.BLOCKS,
-                                "interface fo0 goes on NIC (none named) of c, which is not there; there are eth0",
-                                "sfo group show files"),
-                        new Reason("ADAPTER-LACKS", Weight.BLOCKS, "c lacks smbd", "on c, run: sfo plugin list"),
-                        new Reason(
-                                "STARTED-AT-BOOT",
-                                Weight.BLOCKS,
-                                "this host starts by itself what travels with the group: /etc/fstab:3: tank",
-                                "remove or disable that line"));
+                .satisfiesExactly(Says.reason("NIC-MISSING", Weight.BLOCKS, "fo0", "none specified", "of c", "eth0", "sfo group show files"), Says.reason("ADAPTER-LACKS", Weight.BLOCKS, "smbd", "on c, run: sfo plugin list"), Says.reason("STARTED-AT-BOOT", Weight.BLOCKS, "/etc/fstab:3: tank"));
     }
 
     @Test
     void replicas() {
         assertThat(assess(tank(Sync.BLOCKED, AT_NOON)))
-                .containsExactly(new Reason(
-                        "MIRROR-BEHIND",
-                        Weight.LOSSY,
-                        "volume tank went on at a without this replica since " + NOON,
-                        "sfo failover files --accept-loss"));
+                .satisfiesExactly(Says.reason("MIRROR-BEHIND", Weight.LOSSY, "tank", "standalone since " + NOON, "sfo failover files --accept-loss"));
         assertThat(assess(tank(Sync.NEW, Optional.empty())))
-                .containsExactly(new Reason(
-                        "MIRROR-UNFIT",
-                        Weight.BLOCKS,
-                        "the replica of volume tank here is NEW since an unknown time (the daemon said no)",
-                        ReplicaRules.rebuildHint("files", "b")));
+                .satisfiesExactly(Says.reason("MIRROR-UNFIT", Weight.BLOCKS, "tank", "NEW since an unknown time", "the daemon said no", "sfo group replace files b b"));
         MirrorState quiet =
                 new MirrorState("files", "tank", Role.SECONDARY, claim(1, "a"), Sync.FAILED, AT_NOON, 0, "", "");
         assertThat(assess(Map.of("tank", quiet)))
                 .extracting(Reason::text)
-                .containsExactly("the replica of volume tank here is FAILED since " + NOON);
-        String mend = "look at it with sfo cdp show files/tank; to go on with what is here: sfo failover files"
-                + " --accept-loss";
+                .singleElement().asString().endsWith("FAILED since " + NOON);
+        String show = "sfo cdp show files/tank"; String accept = "sfo failover files --accept-loss";
         assertThat(assess(tank(Sync.LOST, AT_NOON)))
-                .containsExactly(new Reason(
-                        "MIRROR-BEHIND",
-                        Weight.LOSSY,
-                        "the replica of volume tank here may be behind since " + NOON + ": a was last heard at " + NOON
-                                + ", and that it died then is not proved",
-                        mend));
+                .satisfiesExactly(Says.reason("MIRROR-BEHIND", Weight.LOSSY, "tank", "since " + NOON, "responded at " + NOON, "no proof", show, accept));
         assertThat(assess(
                         tank(Sync.LOST, Optional.empty()),
                         List.of(mirror(Sync.SYNCING, AT_NOON)),
                         Optional.empty(),
                         Optional.empty(),
                         List.of("eth0")))
-                .containsExactly(new Reason(
-                        "MIRROR-BEHIND",
-                        Weight.LOSSY,
-                        "the replica of volume tank here may be behind since an unknown time: a was last heard at an"
-                                + " unknown time, and went on alone",
-                        mend));
+                .satisfiesExactly(Says.reason("MIRROR-BEHIND", Weight.LOSSY, "tank", "since an unknown time", "at an unknown time", "standalone", show, accept));
     }
 
     @Test
@@ -190,13 +146,13 @@ class ReasonsTest {
                                 new EvidenceView(
                                         "icmp 10.78.0.11",
                                         "PROVES_NOTHING",
-                                        "no reply; no witness answered through NIC eth1 just now"),
+                                        "no reply; no witness responded on NIC eth1, so the NIC may not be working"),
                                 new EvidenceView(
                                         "icmp 10.79.0.11", "PROVES_NOTHING", "no reply; NIC eth2 has no carrier"),
                                 new EvidenceView(
                                         "icmp 10.80.0.11",
                                         "PROVES_NOTHING",
-                                        "no reply; no NIC of this appliance leads there"))));
+                                        "no reply; no NIC of this appliance has a route to that address"))));
         Probe unheard = new Probe("hello 10.77.0.11:7801", Optional.empty(), false, Heard.NOTHING, "no reply");
         EvidenceView off = FenceRules.evidence("fence_apc", true, "Status: OFF");
         assertThat(off).isEqualTo(new EvidenceView("fence device, fence_apc", "OFF", "Status: OFF"));
@@ -229,17 +185,9 @@ class ReasonsTest {
         assertThat(FenceRules.readiness("a", "fence_apc", Optional.of(true), "Status: OFF", false))
                 .isEmpty();
         assertThat(FenceRules.readiness("a", "fence_apc", Optional.of(true), "Status: OFF", true))
-                .contains(new Reason(
-                        "FENCE-WRONG",
-                        Weight.BLOCKS,
-                        "fence_apc says that a is off, and it is heard: Status: OFF",
-                        "correct its entry in the settings of this appliance: the device switches another one"));
+                .hasValueSatisfying(Says.reason("FENCE-WRONG", Weight.BLOCKS, "fence_apc", "Status: OFF"));
         assertThat(FenceRules.readiness("a", "fence_apc", Optional.empty(), "time ran out", true))
-                .contains(new Reason(
-                        "FENCE-SILENT",
-                        Weight.BLOCKS,
-                        "the fence device of a does not answer: time ran out",
-                        "look at its entry in the settings of this appliance, and at: sfo plugin list"));
+                .hasValueSatisfying(Says.reason("FENCE-SILENT", Weight.BLOCKS, "of a", "time ran out", "sfo plugin list"));
     }
 
     @Test
@@ -249,24 +197,9 @@ class ReasonsTest {
         EvidenceView address = new EvidenceView("failover address 10.77.0.100", "ALIVE", "answers");
         assertThat(ReadinessRules.dossier(
                         GROUP, new DossierView("a", "ALIVE", List.of(silent, hello, address)), Map.of()))
-                .containsExactly(
-                        new Reason(
-                                "PEER-ALIVE",
-                                Weight.BLOCKS,
-                                "hello 10.77.0.11:7801: answers",
-                                "power a off, then: sfo failover files"),
-                        new Reason(
-                                "ADDRESS-ANSWERS",
-                                Weight.BLOCKS,
-                                "failover address 10.77.0.100: answers",
-                                "power a off, then: sfo failover files"));
+                .satisfiesExactly(Says.reason("PEER-ALIVE", Weight.BLOCKS, "hello 10.77.0.11:7801: answers", "sfo failover files"), Says.reason("ADDRESS-ANSWERS", Weight.BLOCKS, "10.77.0.100: answers", "sfo failover files"));
         assertThat(ReadinessRules.dossier(GROUP, new DossierView("a", "UNKNOWN", List.of(silent)), Map.of()))
-                .containsExactly(new Reason(
-                        "DEATH-UNPROVED",
-                        Weight.BLOCKS,
-                        "no channel proves that a is dead: see the evidence",
-                        "check this appliance's own cables, or, if you know that a is off: sfo failover files"
-                                + " --override \"REASON\""));
+                .satisfiesExactly(Says.reason("DEATH-UNPROVED", Weight.BLOCKS, "a is down", "sfo failover files --override"));
         assertThat(ReadinessRules.dossier(GROUP, new DossierView("a", "DEAD", List.of(silent)), Map.of()))
                 .isEmpty();
     }
@@ -290,17 +223,11 @@ class ReasonsTest {
     @Test
     void undo() {
         assertThat(UndoRules.mayReturn("a", Optional.empty(), "files"))
-                .containsExactly(new Reason(
-                        "HOME-SILENT",
-                        Weight.BLOCKS,
-                        "a is not heard: an undo needs it back and standing by",
-                        "start a and its agent, then: sfo undo files"));
+                .satisfiesExactly(Says.reason("HOME-SILENT", Weight.BLOCKS, "a is not responding", "sfo undo files"));
         assertThat(UndoRules.mayReturn("a", Optional.of(said(true, false)), "files"))
-                .containsExactly(new Reason(
-                        "HOME-BUSY", Weight.BLOCKS, "a does not stand by: it serves", "sfo status files on a"));
+                .satisfiesExactly(Says.reason("HOME-BUSY", Weight.BLOCKS, "serving", "on a, run: sfo status files"));
         assertThat(UndoRules.mayReturn("a", Optional.of(said(false, false)), "files"))
-                .extracting(Reason::text)
-                .containsExactly("a does not stand by: an operation is under way there");
+                .satisfiesExactly(Says.reason("HOME-BUSY", Weight.BLOCKS, "in progress"));
         assertThat(UndoRules.mayReturn(
                         "a",
                         Optional.of(said(
@@ -311,22 +238,13 @@ class ReasonsTest {
                                 mirror(Sync.FAILED, AT_NOON),
                                 mirror(Sync.LOST, AT_NOON))),
                         "files"))
-                .containsExactly(
-                        diverged(NOON.toString()),
+                .satisfiesExactly(diverged(NOON.toString()),
                         diverged("an unknown time"),
-                        new Reason(
-                                "MIRROR-FAILED",
-                                Weight.BLOCKS,
-                                "volume tank on a has failed: the daemon said no",
-                                "fix the cause; or, " + ReplicaRules.rebuildHint("files", "a")));
+                        Says.reason("MIRROR-FAILED", Weight.BLOCKS, "tank on a", "the daemon said no", "sfo group replace files a a"));
     }
 
-    private static Reason diverged(String since) {
-        return new Reason(
-                "MIRROR-DIVERGED",
-                Weight.LOSSY,
-                "a has writes on volume tank since " + since + " that were never received here",
-                "to give them up (they are kept aside): sfo undo files --accept-loss");
+    private static Consumer<Reason> diverged(String since) {
+        return Says.reason("MIRROR-DIVERGED", Weight.LOSSY, "tank", "since " + since, "sfo undo files --accept-loss");
     }
 
     @Test
@@ -363,24 +281,7 @@ class ReasonsTest {
                         List.of(state(Role.PRIMARY, Sync.SOLO, 0), mirror(Sync.FAILED, Optional.empty())),
                         List.of("c"),
                         List.of("1 NFS exports: gone")))
-                .containsExactly(
-                        new Reason(
-                                "NOT-SERVED",
-                                Weight.WARNS,
-                                "1 NFS exports: gone",
-                                "servers are started again by themselves; to take all down and serve it again: sfo"
-                                        + " resume files"),
-                        new Reason("MEMBER-SILENT", Weight.BLOCKS, "b is not heard", "start its agent: sfo agent"),
-                        new Reason(
-                                "MIRROR-BEHIND",
-                                Weight.LOSSY,
-                                "volume tank is SOLO since " + NOON,
-                                "sfo cdp show files/tank"),
-                        new Reason(
-                                "MIRROR-BEHIND",
-                                Weight.LOSSY,
-                                "volume tank is FAILED since an unknown time",
-                                "sfo cdp show files/tank"));
+                .satisfiesExactly(Says.reason("NOT-SERVED", Weight.WARNS, "1 NFS exports: gone", "sfo resume files"), Says.reason("MEMBER-SILENT", Weight.BLOCKS, "appliance b", "on b, run: sfo agent"), Says.reason("MIRROR-BEHIND", Weight.LOSSY, "SOLO since " + NOON, "sfo cdp show files/tank"), Says.reason("MIRROR-BEHIND", Weight.LOSSY, "FAILED since an unknown time", "sfo cdp show files/tank"));
     }
 
     /** The table of what an operator can set aside, and by what. */

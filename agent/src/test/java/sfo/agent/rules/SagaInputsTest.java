@@ -139,7 +139,7 @@ class SagaInputsTest {
         assertThat(late.events())
                 .containsSubsequence(
                         new SagaEvent.StepDone(4, "one", 7, NOW),
-                        new SagaEvent.StepFailed(5, "open", "the permit ran out before it could open", 0, NOW));
+                        new SagaEvent.StepFailed(5, "open", "the handover permit expired before the interface could be opened", 0, NOW));
         assertThat(late.acts()).doesNotContain(new SagaAct.Apply(open));
         assertThat(late.state().back()).isTrue();
         SagaDecision inTime = SagaRules.on(state, new SagaInput.Applied("one", "", 7), true, false, NOW);
@@ -168,7 +168,7 @@ class SagaInputsTest {
         assertThat(last.events())
                 .containsExactly(
                         new SagaEvent.InverseFailed(ordinal - 2, "one", "busy", 3, NOW),
-                        new SagaEvent.UndoGivenUp(ordinal - 1, "could not be taken down: group host one: busy", NOW),
+                        new SagaEvent.UndoGivenUp(ordinal - 1, "failed to stop resources: group host one: busy", NOW),
                         new SagaEvent.StepIntended(ordinal, "one", Facts.NOTHING, NOW));
         assertThat(last.acts()).containsExactly(new SagaAct.TellMoved(), new SagaAct.Apply(ONE));
     }
@@ -304,7 +304,7 @@ class SagaInputsTest {
                 .containsExactly(new SagaEvent.AdjustIntended(served.ordinal() + 1, WIDER, Map.of("two", DOWN), NOW));
         assertThat(decision.acts()).containsExactly(new SagaAct.Adjust());
 
-        SagaAct gone = new SagaAct.TellAdjusted("it is no longer served here");
+        SagaAct gone = new SagaAct.TellAdjusted("this appliance no longer serves the group");
         for (SagaState not : List.of(SagaState.EMPTY, begun(ONE), turned(done(Kind.START, ONE)))) {
             assertThat(on(not, prepared).acts()).containsExactly(gone);
             assertThat(on(not, prepared).events()).isEmpty();
@@ -370,8 +370,8 @@ class SagaInputsTest {
         assertThat(missing.events())
                 .startsWith(
                         new SagaEvent.TurnedBack(
-                                n + 1, "volume tank no longer holds after a restart of the agent", NOW),
-                        new SagaEvent.StepFailed(n + 2, "two", "cut off as the agent was restarted", 0, NOW));
+                                n + 1, "volume tank was no longer in place after the agent restarted", NOW),
+                        new SagaEvent.StepFailed(n + 2, "two", "interrupted by an agent restart", 0, NOW));
         assertThat(missing.acts()).contains(new SagaAct.Revert(TWO, 0)).doesNotContain(new SagaAct.Settle(TWO));
     }
 
@@ -381,7 +381,7 @@ class SagaInputsTest {
         SagaDecision checked = on(back, new SagaInput.Checked(""));
         assertThat(checked.events())
                 .containsExactly(
-                        new SagaEvent.StepFailed(5, "one", "cut off as the agent was restarted", 0, NOW),
+                        new SagaEvent.StepFailed(5, "one", "interrupted by an agent restart", 0, NOW),
                         new SagaEvent.InverseIntended(6, "one", NOW));
         nothing(on(done(Kind.START, ONE), new SagaInput.Checked("volume tank")));
     }
@@ -399,8 +399,8 @@ class SagaInputsTest {
         SagaDecision booted = on(state, read(false, false));
         assertThat(booted.events())
                 .containsExactly(
-                        new SagaEvent.TurnedBack(4, "this appliance booted again while it was under way", NOW),
-                        new SagaEvent.StepFailed(5, "one", "cut off as the agent was restarted", 0, NOW),
+                        new SagaEvent.TurnedBack(4, "this appliance rebooted during the operation", NOW),
+                        new SagaEvent.StepFailed(5, "one", "interrupted by an agent restart", 0, NOW),
                         new SagaEvent.InverseIntended(6, "one", NOW));
         assertThat(booted.acts())
                 .contains(new SagaAct.TellMoved(), new SagaAct.Revert(ONE, 0))
@@ -496,7 +496,7 @@ class SagaInputsTest {
         SagaDecision booted = on(adjusting(), read(false, false));
         assertThat(booted.events())
                 .containsExactly(new SagaEvent.AdjustEnded(
-                        adjusting().ordinal() + 1, false, "this appliance booted again", NOW));
+                        adjusting().ordinal() + 1, false, "this appliance rebooted", NOW));
         assertThat(booted.acts()).containsExactly(new SagaAct.TellMoved());
         assertThat(booted.state().adjusting()).isEmpty();
     }
@@ -509,10 +509,7 @@ class SagaInputsTest {
         SagaDecision repaired =
                 on(state, new SagaInput.JournalRead(false, true, Optional.of(NOON.plusSeconds(60)), Optional.empty()));
         assertThat(repaired.state().ended().orElseThrow().openItems())
-                .containsExactly(
-                        "the journal was repaired and may lack what this operation did last: a boot of this appliance"
-                                + " takes down whatever it left",
-                        "group host one: done, as far as the journal tells");
+                .satisfiesExactly(Says.text("journal was repaired", "reboot"), Says.text("one: done"));
     }
 
     // --- what events add up to
@@ -551,7 +548,7 @@ class SagaInputsTest {
         assertThat(gap.ordinal()).isEqualTo(9);
         assertThat(gap.marks())
                 .isEqualTo(Map.of("one", Mark.DONE, "two", Mark.FAILED, "three", Mark.DONE, "four", Mark.FAILED));
-        assertThat(gap.notes()).containsEntry("two", "the journal lacks what became of it");
+        assertThat(gap.notes()).containsEntry("two", "the journal has no record of this step's result");
         SagaState late = SagaState.EMPTY.apply(opened(Kind.START, ONE).opened().orElseThrow());
         assertThat(late.ordinal()).isEqualTo(1);
     }

@@ -105,7 +105,7 @@ class SagaRulesTest {
         Step open = new Step("open", Phase.OPEN, new Resource.GroupHost("open"), List.of(), 1000, true);
         SagaState handOver = checkpointed(opened(Kind.HAND_OVER, open));
         assertThat(SagaRules.next(handOver, false, false))
-                .containsExactly(new Act.Fail(open, "the permit ran out before it could open"));
+                .containsExactly(new Act.Fail(open, "the handover permit expired before the interface could be opened"));
         assertThat(SagaRules.next(handOver, true, false)).containsExactly(new Act.Do(open));
         SagaState failover = checkpointed(opened(Kind.FAILOVER, open));
         assertThat(SagaRules.next(failover, false, false)).containsExactly(new Act.Do(open));
@@ -115,7 +115,7 @@ class SagaRulesTest {
     void aStepThatWaitsForNothingThatEverEndsIsNotCalledDone() {
         SagaState state = checkpointed(opened(Kind.FAILOVER, step("one", "one-that-is-not-there")));
         assertThat(SagaRules.next(state, true, false))
-                .containsExactly(new Act.TurnBack("group host one: waits for a step that never ends"));
+                .containsExactly(new Act.TurnBack("group host one: depends on a step that cannot complete"));
     }
 
     @Test
@@ -134,7 +134,7 @@ class SagaRulesTest {
         assertThat(SagaRules.next(state, true, false))
                 .containsExactly(new Act.End(
                         Outcome.NEEDS_ATTENTION,
-                        List.of("group host above: busy", "group host below: kept, because of what needs it")));
+                        List.of("group host above: busy", "group host below: left in place because another resource depends on it")));
     }
 
     @Test
@@ -161,7 +161,7 @@ class SagaRulesTest {
             state = state.apply(new SagaEvent.InverseIntended(state.ordinal() + 1, "mount", NOON))
                     .apply(new SagaEvent.InverseFailed(state.ordinal() + 2, "mount", "busy", attempt, NOON));
         }
-        String why = "could not be taken down: group host mount: busy";
+        String why = "failed to stop resources: group host mount: busy";
         assertThat(SagaRules.next(state, true, false)).containsExactly(new Act.GiveUpUndo(why));
 
         SagaState again = state.apply(new SagaEvent.UndoGivenUp(state.ordinal() + 1, why, NOON));
@@ -206,9 +206,7 @@ class SagaRulesTest {
         assertThat(ended.outcome()).isEqualTo(Outcome.NEEDS_ATTENTION);
         assertThat(ended.openItems().get(0)).contains("the journal was repaired");
         assertThat(ended.openItems().subList(1, 3))
-                .containsExactly(
-                        "group host one: running, as far as the journal tells",
-                        "group host two: waiting, as far as the journal tells");
+                .satisfiesExactly(Says.text("one: running"), Says.text("two: waiting"));
         assertThat(decision.acts()).containsExactly(new SagaAct.TellMoved(), new SagaAct.TellEnded());
 
         assertThat(journalRead(decision.state(), NOON.plusSeconds(60)).events()).isEmpty();

@@ -111,7 +111,7 @@ class TargetRulesTest {
                 .contains("vm-1");
         assertThat(TargetRules.changed(then, chap(Optional.empty()), serials).chapUser())
                 .isEmpty();
-        refused(() -> TargetRules.changed(then, chap(Optional.of("vm-1")), serials), "\"vm-1\"", "another secret");
+        refused(() -> TargetRules.changed(then, chap(Optional.of("vm-1")), serials), "\"vm-1\"", "changing the secret");
         Requests.NewTarget taken = new Requests.NewTarget(
                 "files",
                 "db",
@@ -140,11 +140,10 @@ class TargetRulesTest {
         IscsiTarget made = TargetRules.made(GROUP, wanted("db", Optional.empty(), DISK), serials);
         GroupDefinition meanwhile =
                 TargetRules.with(GROUP, TargetRules.made(GROUP, wanted("other", Optional.empty(), DISK), serials));
-        refused(() -> TargetRules.with(meanwhile, made), "nobody else changes", "type it again");
+        refused(() -> TargetRules.with(meanwhile, made), "concurrent change", "again");
         refused(
                 () -> TargetRules.with(Sample.group(), Sample.target("vm", 4), made),
-                "nobody else changes",
-                "type it again");
+                "concurrent change", "again");
     }
 
     private static void refused(Runnable change, String... said) {

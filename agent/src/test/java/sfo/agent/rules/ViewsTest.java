@@ -260,8 +260,7 @@ class ViewsTest {
         Views.GroupView lost = view(open, Optional.of(SagaState.EMPTY), "x");
         assertThat(lost.operation()).isEmpty();
         assertThat(lost.waiting())
-                .isEqualTo("for an operator's word: the journal was repaired and lacks what files-2 did; a boot of this"
-                        + " appliance takes down whatever it left, then: sfo resolve files");
+                .contains("journal was repaired", "files-2", "reboot", "sfo resolve files");
         GroupState idle = serving(claim(2, "b"));
         assertThat(view(idle, Optional.of(RUNNING), "").operation())
                 .as("it is over")

@@ -128,7 +128,7 @@ class VotersTest {
         assertThat(back.former()).isEmpty();
         assertThatThrownBy(() -> DefinitionRules.withTerms(one, change(List.of("b"), List.of())))
                 .isInstanceOf(Invalid.class)
-                .hasMessageContainingAll("witness", "b", "who vote anyway");
+                .hasMessageContainingAll("witness", "b", "not a member");
         assertThatThrownBy(() -> DefinitionRules.withTerms(one, change(List.of(), List.of("x"))))
                 .isInstanceOf(Invalid.class)
                 .hasMessageContainingAll("x", "v, w");
@@ -149,17 +149,17 @@ class VotersTest {
         Views.SurveyView b = survey("b", false, "a");
         Views.SurveyView w = survey("w", true, "a", "b");
         assertThat(DefinitionRules.flaws(pair("w"), List.of(a, b, w)))
-                .containsExactly("b does not know w: name it in sfo.peers of its settings");
+                .satisfiesExactly(Says.text("add w to sfo.peers", "settings of b"));
         assertThat(DefinitionRules.flaws(pair("w"), List.of(a, survey("b", false, "a", "w"))))
-                .containsExactly("w does not answer: is its agent running?");
+                .satisfiesExactly(Says.text("w is not responding"));
         assertThat(DefinitionRules.flaws(pair("w"), List.of(a, survey("b", false), w)))
-                .containsExactly("the agent of b is older than these terms: upgrade it first");
+                .satisfiesExactly(Says.text("agent on b", "upgrade"));
         assertThat(DefinitionRules.flaws(pair(""), List.of(a, survey("b", true, "a"))))
-                .containsExactly("b only votes: name it with --witness instead of --member");
+                .satisfiesExactly(Says.text("b is a witness", "--witness"));
         assertThat(DefinitionRules.flawsOfTerms(pair(""), pair("> w"), List.of(a, b, w)))
-                .containsExactly("b does not know w: name it in sfo.peers of its settings");
+                .satisfiesExactly(Says.text("add w to sfo.peers", "settings of b"));
         assertThat(DefinitionRules.flawsOfTerms(pair(""), pair("> w"), List.of(a, survey("b", false, "a", "w"))))
-                .containsExactly("w does not answer: is its agent running?");
+                .satisfiesExactly(Says.text("w is not responding"));
         assertThat(DefinitionRules.flawsOfTerms(
                         pair("w"),
                         pair("w > v w"),
@@ -174,7 +174,7 @@ class VotersTest {
                 .as("nor be in anybody's settings still")
                 .isEmpty();
         assertThat(DefinitionRules.flawsOfTerms(pair(""), pair("> w"), List.of(a, survey("b", false), w)))
-                .containsExactly("the agent of b is older than these terms: upgrade it first");
+                .satisfiesExactly(Says.text("agent on b", "upgrade"));
         assertThat(DefinitionRules.flawsOfTerms(
                         pair(""), Sample.group().towards(terms("", 5)), List.of(survey("a", false, "b"))))
                 .containsExactly("a lacks nft (on a, run: sfo plugin list)");

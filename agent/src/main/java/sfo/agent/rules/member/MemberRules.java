@@ -242,13 +242,13 @@ public final class MemberRules {
 
     static Answer wrongAppliance(Turn t, String what) {
         String holder = t.state().claim().appliance();
-        String where = holder.isEmpty() ? "the active appliance" : holder; return Answer.refused(what + " refused: " + t.me.self() + " is not serving group " + t.me.group() + ". No changes were made.", List.of(new Reason("WRONG-APPLIANCE", Weight.BLOCKS, holder.isEmpty() ? "no appliance is known to hold the group's claim" : "appliance " + holder + " holds the group's claim", "run the command on " + where)));
+        String where = holder.isEmpty() ? "the active appliance" : holder; return Answer.refused(what + " refused: " + t.me.self() + " is not serving group " + t.me.group() + ". No changes were made. Run the command on " + where + ".", List.of(new Reason("WRONG-APPLIANCE", Weight.BLOCKS, holder.isEmpty() ? "no appliance is known to hold the group's claim" : "appliance " + holder + " holds the group's claim", "run the command on " + where)));
     }
 
     static Answer onlyVotes(Turn t, String what) {
         String where = String.join(" or ", t.definition().members());
         return Answer.refused(
-                what + " refused: " + t.me.self() + " is a witness of group " + t.me.group() + ". No changes were made.",
+                what + " refused: " + t.me.self() + " is a witness of group " + t.me.group() + ". No changes were made. Run the command on " + where + ".",
                 List.of(new Reason(
                         "WITNESS",
                         Weight.BLOCKS,

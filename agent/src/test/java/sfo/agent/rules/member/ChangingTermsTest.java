@@ -28,6 +28,7 @@ import sfo.agent.rules.GroupRules;
 import sfo.agent.rules.GroupState;
 import sfo.agent.rules.SagaInput;
 import sfo.agent.rules.Sample;
+import sfo.agent.rules.Says;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Progress;
 import sfo.protocol.control.Requests.Operator;
@@ -105,7 +106,7 @@ class ChangingTermsTest {
         assertThat(sent(c.last, "w")).as("whoever is to vote is told").isNotEmpty();
         assertThat(c.last.acts())
                 .contains(new Act.Show(
-                        "op", new Progress("change", "terms", "known to those who vote", "running", 0, "")));
+                        "op", new Progress("change", "terms", "Confirm the quorum settings with the voters", "running", 0, "")));
         assertThat(c.adjusts()).isEmpty();
         // one that does not know it yet
         assertThat(c.then(11_000, confirms("b", c.before, 10_900)).adjusts()).isEmpty();
@@ -214,12 +215,12 @@ class ChangingTermsTest {
         Wish change = new Wish.Change(d -> d.towards(witness(0)), "changed", ROOT);
         Decision refused = MemberRules.on(A, alone, Memory.fresh(0), at(0), new Input.Wanted("op", change));
         assertThat(answer(refused).exit()).isEqualTo(ExitCode.REFUSED);
-        assertThat(answer(refused).text()).contains("b is not heard");
+        assertThat(answer(refused)).satisfies(Says.refusedFor("NO-MAJORITY", "not responding: b", "--override"));
         assertThat(refused.events()).isEmpty();
 
         OneMember ofFive = OneMember.serving("a", Sample.members("a", "b", "c", "d", "e"), A1);
         ofFive.hears(ofFive.standsBy("b")).wants(change);
-        assertThat(ofFive.answer().text()).contains("and c, d, e is not heard");
+        assertThat(ofFive.answer()).satisfies(Says.refusedFor("NO-MAJORITY", "not responding: c, d, e"));
 
         Change c = new Change(NONE, witness(0));
         assertThat(answers(c.then(14_900, new Input.Tick()).last)).isFalse();
@@ -240,7 +241,7 @@ class ChangingTermsTest {
     void aMemberThatIsGoneForGoodIsReplacedAgainstAMajorityOnlyByAnOverrideThatIsKept() {
         OneMember b = OneMember.serving("b", group(NONE).under(2), B2);
         b.wants(replaceA(Optional.empty()));
-        assertThat(b.noMajority()).contains("a is not heard");
+        assertThat(b.noMajority()).contains("not responding: a");
         assertThat(b.answer().reasons().get(0).mend()).contains("--override");
         assertThat(b.events()).isEmpty();
 
@@ -285,7 +286,7 @@ class ChangingTermsTest {
         a.at(1_000).tick();
         assertThat(a.acts(Act.Send.class)).as("it votes no more").isEmpty();
         a.wants(OneMember.failover());
-        assertThat(a.answer().text()).isEqualTo("no group \"files\" is known on a");
+        assertThat(a.answer()).satisfies(Says.answer(ExitCode.USAGE, "\"files\" does not exist on a"));
     }
 
     /** The others may have lost their journals, or not have heard yet that it ended. */
@@ -349,7 +350,7 @@ class ChangingTermsTest {
         a.stored(n -> new GroupEvent.Released(n, "released", Sample.NOON))
                 .stored(n -> new GroupEvent.OperationEnded(n, "files-1", "UNDONE", Sample.NOON));
         a.wants(OneMember.failover());
-        assertThat(a.answer().text()).isEqualTo("no group \"files\" is known on a");
+        assertThat(a.answer()).satisfies(Says.answer(ExitCode.USAGE, "\"files\" does not exist on a"));
     }
 
     private static boolean sentTo(OneMember from, String to) {
@@ -472,7 +473,7 @@ class ChangingTermsTest {
                 new Input.Heard(new GroupMessage.Definition("w", "files", both, A1)));
         Decision refused = MemberRules.on(B, after(state, told), told.memory(), at(500), assessed(state));
         assertThat(answer(refused).exit()).isEqualTo(ExitCode.REFUSED);
-        assertThat(answer(refused).text()).startsWith("group files was changed meanwhile");
+        assertThat(answer(refused)).satisfies(Says.refusal("definition changed"));
         assertThat(after(after(state, told), refused).claim()).isEqualTo(A1);
     }
 }

@@ -107,8 +107,8 @@ class ClaimsTest {
         assertThat(a.state.openOperation()).as("nothing is released").isEmpty();
         for (OneMember each : List.of(a, b)) {
             assertThat(each.waitsFor())
-                    .startsWith("two claims of generation 2 (")
-                    .contains("2-a-", "2-b-", "to choose: sfo resolve files");
+                    .contains("conflicting claims of generation 2")
+                    .contains("2-a-", "2-b-", "sfo resolve files");
         }
         long stored = a.state.ordinal() + b.state.ordinal();
         wire.second();
@@ -298,7 +298,7 @@ class ClaimsTest {
         assertThat(b.state.abstains())
                 .as("that may be older than what was lost")
                 .isTrue();
-        assertThat(b.waitsFor()).startsWith("to hear all other members").contains("sfo resolve files");
+        assertThat(b.waitsFor()).startsWith("to hear from all").contains("sfo resolve files");
         b.hears(b.standsBy("c"));
         assertThat(b.state.abstains()).isFalse();
         assertThat(b.events()).contains(new GroupEvent.CaughtUp(b.state.ordinal(), "heard a, c", b.wall()));
@@ -405,7 +405,7 @@ class ClaimsTest {
                 .proved(OneMember.failover(), "a");
         assertThat(b.at(3_000).hears(Sample.tells("a:2")).tick().answered()).isEmpty();
         assertThat(b.at(3_001).hears(Sample.tells("a:3")).tick().answer().text())
-                .contains("a has just been heard");
+                .contains("a is still responding");
     }
 
     @Test
@@ -476,7 +476,7 @@ class ClaimsTest {
         assertThat(b.state.claim()).isEqualTo(A1);
         assertThat(b.sent())
                 .containsExactly(new Act.Send(
-                        "a", new GroupMessage.DefinitionKept("b", "files", 9, Optional.of("b is no member of it"))));
+                        "a", new GroupMessage.DefinitionKept("b", "files", 9, Optional.of("b is not a member of the group"))));
     }
 
     // --- operators on several survivors at the same moment

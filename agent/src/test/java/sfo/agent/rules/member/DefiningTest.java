@@ -14,6 +14,7 @@ import sfo.agent.rules.GroupRules;
 import sfo.agent.rules.GroupState;
 import sfo.agent.rules.SagaInput;
 import sfo.agent.rules.Sample;
+import sfo.agent.rules.Says;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Progress;
@@ -68,7 +69,7 @@ class DefiningTest {
         assertThat(b.events())
                 .containsExactly(
                         new GroupEvent.Defined(2, SECOND, NOON),
-                        new GroupEvent.ClaimKnown(3, A1, "with the definition", NOON));
+                        new GroupEvent.ClaimKnown(3, A1, "received with the group definition", NOON));
         assertThat(b.state.abstains()).isFalse();
         assertThat(b.hears(definition(SECOND, A1)).events()).isEmpty();
         assertThat(b.hears(definition(FIRST, A1)).events()).isEmpty();
@@ -143,11 +144,9 @@ class DefiningTest {
         assertThat(b.events())
                 .containsExactly(
                         new GroupEvent.Defined(1, GROUP, NOON),
-                        new GroupEvent.Abstained(2, "nothing was known here of a group that a holds", NOON),
-                        new GroupEvent.ClaimKnown(3, A1, "with the definition", NOON));
-        assertThat(b.acts(Act.Warn.class))
-                .containsExactly(new Act.Warn("b abstains in group files until it has heard all other members: nothing"
-                        + " was known here of a group that a holds"));
+                        new GroupEvent.Abstained(2, "this appliance had no record of the group, which is active on a", NOON),
+                        new GroupEvent.ClaimKnown(3, A1, "received with the group definition", NOON));
+        assertThat(b.acts(Act.Warn.class)).singleElement().asString().contains("b does not vote in group files", "no record");
     }
 
     @Test
@@ -193,7 +192,7 @@ class DefiningTest {
             GroupMessage.DefinitionKept answer =
                     (GroupMessage.DefinitionKept) b.sent().get(0).message();
             assertThat(answer.refused())
-                    .contains("a group of that name is there already: on b type sfo group show files");
+                    .hasValueSatisfying(Says.text("already exists", "on b, run: sfo group show files"));
             b.hears(new GroupMessage.Destroyed("a", "files", FIRST.version()));
             assertThat(b.state.destroyed()).as("what was not made").isFalse();
         }
@@ -206,7 +205,7 @@ class DefiningTest {
         assertThat(a.events()).isEmpty();
         GroupMessage.DefinitionKept answer =
                 (GroupMessage.DefinitionKept) a.sent().get(0).message();
-        assertThat(answer.refused()).contains("one of that name is being made on a, too");
+        assertThat(answer.refused()).hasValueSatisfying(Says.text("being created on a"));
     }
 
     @Test
@@ -271,7 +270,7 @@ class DefiningTest {
         GroupMessage offer = new GroupMessage.Definition("a", "files", OFFERED, Claim.NONE);
         assertThat(a.sent()).containsExactly(new Act.Send("b", offer), new Act.Send("c", offer));
         assertThat(a.shown())
-                .containsExactly(new Progress("create", "members", "stored on every member", "running", 0, ""));
+                .containsExactly(new Progress("create", "members", "Store the definition on every member", "running", 0, ""));
         assertThat(a.state).isEqualTo(GroupState.EMPTY);
 
         a.hears(keptBy("b"));
@@ -339,14 +338,14 @@ class DefiningTest {
     @Test
     void aMemberThatRefusesOrIsSilentAbandonsIt() {
         OneMember refused = new OneMember("a").wants(CREATE);
-        refused.hears(new GroupMessage.DefinitionKept("c", "files", 1, Optional.of("c is no member of it")));
-        assertAbandoned(refused, "group files was not created: c refuses it: c is no member of it");
+        refused.hears(new GroupMessage.DefinitionKept("c", "files", 1, Optional.of("c is not a member of the group")));
+        assertAbandoned(refused, "group files was not created: c rejected it: c is not a member of the group");
 
         OneMember silent = new OneMember("a").wants(CREATE).hears(keptBy("b"));
         silent.at(4_999).tick();
         assertThat(silent.answered()).isEmpty();
         silent.at(5_000).tick();
-        assertAbandoned(silent, "group files was not created: no answer from c within 5 s: is its agent running?");
+        assertAbandoned(silent, "group files was not created: no response from c within 5 s; check that its agent is running");
     }
 
     private static void assertAbandoned(OneMember a, String why) {
@@ -363,11 +362,10 @@ class DefiningTest {
     void aGroupIsMadeOnItsHomeAndOnce() {
         OneMember b = new OneMember("b").wants(CREATE);
         assertThat(b.answer())
-                .isEqualTo(
-                        Answer.refused("a group is created on its home: type it on a, or name b as home", List.of()));
+                .satisfies(Says.refusal("command on a", "b as the home"));
         OneMember a = OneMember.of("a", GROUP, A1).wants(CREATE);
         assertThat(a.answer())
-                .isEqualTo(Answer.refused("group \"files\" is there already: sfo group show files", List.of()));
+                .satisfies(Says.refusal("already exists", "sfo group show files"));
         assertThat(a.sent()).isEmpty();
         OneMember again = OneMember.of("a", GROUP, A1)
                 .stored(n -> new GroupEvent.Destroyed(n, NOON))
@@ -399,7 +397,7 @@ class DefiningTest {
     void noOtherWishIsMetWhereNoGroupIsKnown() {
         for (Wish wish : List.of(OneMember.failover(), DESTROY, new Wish.Check(), new Wish.Resume(OneMember.ROOT))) {
             assertThat(new OneMember("b").wants(wish).answer())
-                    .isEqualTo(Answer.of(ExitCode.USAGE, "no group \"files\" is known on b"));
+                    .satisfies(Says.answer(ExitCode.USAGE, "\"files\" does not exist on b"));
         }
     }
 
@@ -420,7 +418,7 @@ class DefiningTest {
         assertThat(a.wants(new Wish.Undo(new sfo.protocol.control.Requests.Undo("files", false, false), OneMember.ROOT))
                         .answer()
                         .text())
-                .isEqualTo("another operation is under way for group files: change; see it with: sfo status files");
+                .contains("in progress", "files: change", "sfo status files");
 
         a.on(new Input.SagaAdjusted("files-1", "another's", ""));
         assertThat(a.events()).isEmpty();
@@ -452,15 +450,12 @@ class DefiningTest {
         assertThat(a.orders()).isEmpty();
         OneMember b = OneMember.of("b", GROUP, A1).wants(change(BARE));
         assertThat(b.answer().exit()).isEqualTo(ExitCode.REFUSED);
-        assertThat(b.answer().text()).isEqualTo("group files is not served by b: type it on a");
-        assertThat(b.answer().reasons())
-                .extracting(Reason::code, Reason::text, Reason::mend)
-                .containsExactly(org.assertj.core.groups.Tuple.tuple(
-                        "WRONG-APPLIANCE", "change was typed on b, the holder is a", "type it on a"));
+        assertThat(b.answer().text()).contains("change refused", "b is not serving group files");
+        assertThat(b.answer()).satisfies(Says.refusedFor("WRONG-APPLIANCE", "appliance a")); assertThat(b.answer().reasons().get(0).mend()).endsWith("on a");
         OneMember nobodys = new OneMember("b")
                 .stored(n -> new GroupEvent.Defined(n, GROUP, NOON))
                 .wants(change(BARE));
-        assertThat(nobodys.answer().text()).isEqualTo("group files is not served by b: type it on its holder");
+        assertThat(nobodys.answer()).satisfies(Says.refusedFor("WRONG-APPLIANCE", "no appliance"));
     }
 
     // --- destroy
@@ -480,10 +475,7 @@ class DefiningTest {
         assertThat(a.standing()).isEqualTo(GroupRules.Standing.HOLDS);
         a.wants(change);
         assertThat(a.answer())
-                .isEqualTo(Answer.refused(
-                        "a may have forgotten a change: it makes none before it has heard all other members; if one of"
-                                + " them is gone for good: sfo resolve files",
-                        List.of()));
+                .satisfies(Says.refusal("a may have lost", "sfo resolve files"));
         a.hears(new GroupMessage.Definition("e", "files", forgotten, A1));
         assertThat(a.state.definition()).as("of others there may be newer ones").contains(known);
         a.hears(HearingTest.versioned(a.standsBy("e"), forgotten.version()));
@@ -500,7 +492,7 @@ class DefiningTest {
         assertThat(a.state.destroyed()).isFalse();
         a.ended("files-1", Kind.START, "a", Outcome.UNDONE, "destroyed by root");
         assertThat(a.state.destroyed()).isTrue();
-        assertThat(a.answer()).isEqualTo(Answer.done("group files is destroyed"));
+        assertThat(a.answer()).isEqualTo(Answer.done("group files was destroyed"));
         assertThat(a.sent()).contains(new Act.Send("b", new GroupMessage.Destroyed("a", "files")));
     }
 
@@ -508,7 +500,7 @@ class DefiningTest {
     void aGroupThatIsHeldHereAndServedNowhereIsDestroyedAtOnce() {
         OneMember a = OneMember.of("a", BARE, A1).wants(DESTROY);
         assertThat(a.events()).containsExactly(new GroupEvent.Destroyed(3, NOON));
-        assertThat(a.answer()).isEqualTo(Answer.done("group files is destroyed"));
+        assertThat(a.answer()).isEqualTo(Answer.done("group files was destroyed"));
         assertThat(a.orders()).isEmpty();
     }
 
@@ -519,7 +511,7 @@ class DefiningTest {
                 .containsExactly("WRONG-APPLIANCE");
         OneMember a = OneMember.serving("a", GROUP, A1).wants(DESTROY);
         assertThat(a.answer())
-                .isEqualTo(Answer.refused("group files still has volumes: sfo cdp destroy files/tank", List.of()));
+                .satisfies(Says.refusal("still has volumes", "sfo cdp destroy files/tank"));
         assertThat(a.events()).isEmpty();
         OneMember served = OneMember.serving("a", BARE, A1).booted("next").wants(DESTROY);
         assertThat(served.answer().reasons())

@@ -13,6 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import sfo.agent.rules.SagaViews;
 import sfo.agent.rules.Sample;
+import sfo.agent.rules.Says;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Progress;
@@ -105,9 +106,7 @@ class FailingOverTest {
         OneMember b =
                 b().wants(new Wish.Check()).on(new Input.Assessed("w", new Wish.Check(), Optional.empty(), "ip hangs"));
         assertThat(b.answer())
-                .isEqualTo(Answer.refused(
-                        "refused, nothing was touched: looking failed",
-                        List.of(new Reason("LOOK-FAILED", Weight.BLOCKS, "ip hangs", "sfo check files"))));
+                .satisfies(Says.refusedFor("LOOK-FAILED", "ip hangs", "sfo check files"));
         b.wants(OneMember.failover()).on(new Input.Assessed("w", OneMember.failover(), Optional.empty(), "ip hangs"));
         assertThat(b.answer().reasons())
                 .containsExactly(new Reason("LOOK-FAILED", Weight.BLOCKS, "ip hangs", "sfo failover files"));
@@ -157,9 +156,7 @@ class FailingOverTest {
         OneMember three =
                 OneMember.serving("a", Sample.members("a", "b", "c"), A1).wants(new Wish.ShowPlan(false));
         assertThat(three.answer())
-                .isEqualTo(Answer.refused(
-                        "group files is served by a: a failover is planned on another member; type it on b or c",
-                        List.of()));
+                .satisfies(Says.answer(ExitCode.REFUSED, "a is the active appliance", "on b or c"));
         OneMember b = OneMember.serving("b", GROUP, B2).wants(new Wish.ShowPlan(true));
         assertThat(b.acts()).containsExactly(new Act.AskSaga("w", new Wish.ShowPlan(true), "files-2"));
         Plan served = b().wants(OneMember.failover())
@@ -176,8 +173,7 @@ class FailingOverTest {
         assertThat(undo.plan().steps()).isEqualTo(reversed);
 
         assertThat(b().wants(new Wish.ShowPlan(true)).answer().reasons())
-                .extracting(Reason::text)
-                .containsExactly("plan --undo was typed on b, the holder is a");
+                .satisfiesExactly(Says.reason("WRONG-APPLIANCE", Weight.BLOCKS, "appliance a"));
     }
 
     /** Only a written word, or a device that switched it off, says that the former holder writes nothing there. */
@@ -213,7 +209,7 @@ class FailingOverTest {
         assertThat(b.events()).isEmpty();
         assertThat(b.shown())
                 .containsExactly(
-                        new Progress("failover", "prove", "proves that a is dead; validates", "running", 0, ""));
+                        new Progress("failover", "prove", "Verify that a is down and run pre-flight checks", "running", 0, ""));
         assertThat(b.acts(Act.Assess.class))
                 .containsExactly(new Act.Assess(
                         "w", OneMember.failover(), GROUP, "a", List.of(), Optional.empty(), false, true));
@@ -275,9 +271,7 @@ class FailingOverTest {
     void whoServesFailsOverFromNobody() {
         OneMember b = OneMember.serving("b", GROUP, B2).wants(OneMember.failover());
         assertThat(b.answer())
-                .isEqualTo(Answer.refused(
-                        "group files is already served by b",
-                        List.of(new Reason("ALREADY-HOLDS", Weight.BLOCKS, "b holds " + B2.tag(), "sfo status"))));
+                .satisfies(Says.refusedFor("ALREADY-HOLDS", B2.tag(), "sfo status"));
         OneMember superseded = OneMember.serving("b", GROUP, B2)
                 .stored(n -> new GroupEvent.ClaimKnown(n, claim(3, "a"), "", NOON))
                 .wants(OneMember.failover());
@@ -287,30 +281,17 @@ class FailingOverTest {
     @Test
     void whoIsNamedAndDoesNotServeResumesInstead() {
         assertThat(OneMember.of("b", GROUP, B2).wants(OneMember.failover()).answer())
-                .isEqualTo(Answer.refused(
-                        "group files is held by b already, which does not serve it",
-                        List.of(new Reason(
-                                "HELD-HERE",
-                                Weight.BLOCKS,
-                                "by what is known here b holds " + B2.tag()
-                                        + "; it serves once another member confirms that, or on your word",
-                                "sfo resume files"))));
+                .satisfies(Says.refusedFor("HELD-HERE", B2.tag(), "sfo resume files"));
     }
 
     @Test
     void aFailoverIsFromTheHolderAndFromNobodyElse() {
         OneMember b = OneMember.of("b", Sample.members("a", "b", "c"), A1);
         assertThat(b.wants(from("z")).answer())
-                .isEqualTo(Answer.of(ExitCode.USAGE, "\"z\" is no other member of group files: expected one of a, c"));
+                .satisfies(Says.answer(ExitCode.USAGE, "\"z\"", "one of a, c"));
         assertThat(b.wants(from("b")).answer().exit()).isEqualTo(ExitCode.USAGE);
         assertThat(b.wants(from("c")).answer())
-                .isEqualTo(Answer.refused(
-                        "group files is not held by c",
-                        List.of(new Reason(
-                                "WRONG-HOLDER",
-                                Weight.BLOCKS,
-                                "a holds it: " + A1.tag(),
-                                "sfo failover files --from a"))));
+                .satisfies(Says.refusedFor("WRONG-HOLDER", A1.tag(), "sfo failover files --from a"));
         assertThat(b.orders()).isEmpty();
         assertThat(b.wants(from("a")).answered()).isEmpty();
         OneMember nobodys = new OneMember("b").stored(n -> new GroupEvent.Defined(n, GROUP, NOON));
@@ -326,13 +307,13 @@ class FailingOverTest {
         assertThat(b.answer())
                 .isEqualTo(new Answer(
                         ExitCode.REFUSED,
-                        "refused, nothing was touched",
+                        "cannot fail over files: pre-flight checks failed. No changes were made.",
                         List.of(BLOCKED, LOSSY),
                         Optional.of(new Views.CheckView(
                                 "files", false, false, List.of(WARNED, BLOCKED, LOSSY), Optional.of(UNKNOWN)))));
         assertThat(b.shown())
                 .containsExactly(
-                        new Progress("failover", "prove", "proves and validates", "failed", 700, "NIC-MISSING"));
+                        new Progress("failover", "prove", "Run pre-flight checks", "failed", 700, "NIC-MISSING"));
         assertThat(b.events()).isEmpty();
         assertThat(b.memory.operation()).isEmpty();
     }
@@ -343,7 +324,7 @@ class FailingOverTest {
         OneMember b = b().wants(accepts).at(300).proved(accepts, found(Optional.of(DEAD), WARNED, LOSSY));
         assertThat(b.shown())
                 .containsExactly(new Progress(
-                        "failover", "prove", "set aside by the operator: " + LOSSY.code(), "done", 300, ""));
+                        "failover", "prove", "Overridden by the operator: " + LOSSY.code(), "done", 300, ""));
         assertThat(b.opened().order().dossier()).contains(DEAD);
         assertThat(b.state.claim().appliance()).isEqualTo("b");
     }
@@ -354,8 +335,7 @@ class FailingOverTest {
         OneMember b = b().wants(other).proved(other, found(Optional.of(DEAD)));
         assertThat(b.answer().exit()).isEqualTo(ExitCode.REFUSED);
         assertThat(b.answer().text())
-                .startsWith("the plan has changed: its hash is ")
-                .endsWith(", not 0123456789ab; look at it with: sfo plan files");
+                .contains("plan has changed", "not 0123456789ab", "No changes were made", "sfo plan files");
         assertThat(b.state.claim()).isEqualTo(A1);
         String hash = ((Views.PlanView)
                         b.wants(new Wish.ShowPlan(false)).answer().body().orElseThrow())
@@ -484,11 +464,10 @@ class FailingOverTest {
         b.hears(new GroupMessage.Definition("c", "files", three.above(3), A1));
         b.hears(new GroupMessage.Acknowledge("c", "files", mine, mine));
         assertThat(b.answer())
-                .isEqualTo(Answer.refused(
-                        "group files was changed meanwhile; look at it with: sfo group show files", List.of()));
+                .satisfies(Says.refusal("definition changed", "sfo group show files"));
         assertThat(b.events())
                 .containsExactly(
-                        new GroupEvent.ClaimKnown(4, b.state.claim(), "rollback: the group was changed", NOON));
+                        new GroupEvent.ClaimKnown(4, b.state.claim(), "rollback: the group's definition changed", NOON));
         assertThat(b.state.claim().appliance()).isEqualTo("a");
     }
 
@@ -569,9 +548,7 @@ class FailingOverTest {
         OneMember b = OneMember.of("b", three, A1).wants(OneMember.failover()).proved(OneMember.failover(), "a");
         b.hears(new GroupMessage.Propose("c", "files", claim(2, "c")));
         assertThat(b.answer())
-                .isEqualTo(Answer.of(
-                        ExitCode.BUSY,
-                        "another claim came first: " + claim(2, "c").tag() + "; see it with: sfo status files"));
+                .satisfies(Says.answer(ExitCode.BUSY, "another claim came first: " + claim(2, "c").tag(), "sfo status files"));
         assertThat(b.state.claim()).isEqualTo(claim(2, "c"));
         OneMember c = OneMember.of("c", three, A1).wants(OneMember.failover()).proved(OneMember.failover(), "a");
         c.hears(new GroupMessage.Propose("b", "files", B2));
@@ -602,12 +579,12 @@ class FailingOverTest {
         Claim mine = b.voting();
         b.seen.put("a", b.wall());
         b.hears(new GroupMessage.Acknowledge("c", "files", mine, mine));
-        assertThat(b.answer()).isEqualTo(Answer.refused("a has just been heard: it lives", List.of()));
+        assertThat(b.answer()).satisfies(Says.refusal("a is still responding"));
         assertThat(b.events())
                 .singleElement()
                 .isInstanceOfSatisfying(
                         GroupEvent.ClaimKnown.class,
-                        known -> assertThat(known.why()).isEqualTo("rollback: a was heard"));
+                        known -> assertThat(known.why()).isEqualTo("rollback: a responded"));
         assertThat(b.state.claim().appliance()).isEqualTo("a");
         assertThat(b.state.claim().generation()).isEqualTo(3);
 
@@ -652,13 +629,13 @@ class FailingOverTest {
         b.proved(OneMember.failover(), new Assessment(LEASED, "a", List.of(), Optional.of(DEAD)));
         assertThat(b.shown().get(1))
                 .isEqualTo(new Progress(
-                        "failover", "lease", "waits until the lease has run out", "running", 0, "5 s left"));
+                        "failover", "lease", "Wait for the lease to expire", "running", 0, "5 s left"));
         assertThat(b.state.claim()).isEqualTo(A1);
         b.at(13_000).tick();
         assertThat(b.shown()).extracting(Progress::detail).containsExactly("4 s left");
         b.at(14_000);
         b.seen.put("a", b.wall());
-        assertThat(b.tick().answer()).isEqualTo(Answer.refused("a has just been heard: it lives", List.of()));
+        assertThat(b.tick().answer()).satisfies(Says.refusal("a is still responding"));
         assertThat(b.memory.operation()).isEmpty();
     }
 

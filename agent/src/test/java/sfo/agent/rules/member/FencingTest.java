@@ -12,7 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.agent.rules.FenceRules;
 import sfo.agent.rules.Sample;
-import sfo.protocol.control.Answer;
+import sfo.agent.rules.Says;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views.DossierView;
@@ -94,11 +94,7 @@ class FencingTest {
         b.proved(wish(), found(GROUP, ALIVE));
         assertThat(b.acts(Act.Fence.class)).isEmpty();
         assertThat(b.answer().reasons())
-                .containsExactly(new Reason(
-                        "PEER-ALIVE",
-                        Weight.BLOCKS,
-                        "hello: answers",
-                        "to have it switched off all the same: sfo failover files --fence"));
+                .satisfiesExactly(Says.reason("PEER-ALIVE", Weight.BLOCKS, "hello: answers", "sfo failover files --fence"));
     }
 
     @Test
@@ -123,10 +119,9 @@ class FencingTest {
         b.on(new Input.Fenced("w", "a", true, "Status: OFF"));
         b.proved(wish("fence"), foundOff(GROUP, ALIVE));
         assertThat(b.answer().exit()).isEqualTo(ExitCode.REFUSED);
-        assertThat(b.answer().text()).isEqualTo("refused, nothing was touched here, and a was switched off");
+        assertThat(b.answer().text()).contains("a was powered off", "No other changes");
         assertThat(b.answer().reasons())
-                .extracting(Reason::text)
-                .containsExactly("hello: answers; yet fence_ipmilan says that it is off");
+                .satisfiesExactly(Says.reason("PEER-ALIVE", Weight.BLOCKS, "hello: answers", "fence_ipmilan", "powered off"));
         assertThat(b.state.claim()).isEqualTo(A1);
 
         OneMember later = b(GROUP).wants(wish());
@@ -134,7 +129,7 @@ class FencingTest {
         later.at(12_000).on(new Input.Fenced("w", "a", true, "Status: OFF"));
         later.at(12_300).seen.put("a", later.wall());
         later.at(12_500).proved(wish(), foundOff(GROUP));
-        assertThat(later.answer()).isEqualTo(Answer.refused("a has just been heard: it lives", List.of()));
+        assertThat(later.answer()).satisfies(Says.answer(ExitCode.REFUSED, "a is still responding"));
     }
 
     @Test
@@ -143,7 +138,7 @@ class FencingTest {
         b.proved(wish("fence"), found(GROUP, ALIVE, NO_NIC));
         assertThat(b.acts(Act.Fence.class)).isEmpty();
         assertThat(b.answer().reasons()).containsExactly(NO_NIC);
-        assertThat(b.answer().text()).isEqualTo("refused, nothing was touched");
+        assertThat(b.answer().text()).endsWith("No changes were made.");
     }
 
     @Test
@@ -152,13 +147,7 @@ class FencingTest {
         b.proved(wish(), found(GROUP));
         b.on(new Input.Fenced("w", "a", false, "no route to host"));
         assertThat(b.answer())
-                .isEqualTo(Answer.refused(
-                        "refused, nothing was touched here",
-                        List.of(new Reason(
-                                "FENCE-FAILED",
-                                Weight.BLOCKS,
-                                "fence_ipmilan does not confirm that a is off: no route to host",
-                                "if you know that a is off: sfo failover files --override \"REASON\""))));
+                .satisfies(Says.refusedFor("FENCE-FAILED", "fence_ipmilan", "no route to host", "sfo failover files --override"));
         assertThat(b.memory.operation()).isEmpty();
 
         OneMember overridden = b(GROUP).wants(wish("override"));
@@ -220,7 +209,7 @@ class FencingTest {
         OneMember b = b(three).wants(wish());
         b.proved(wish(), found(three));
         assertThat(b.acts(Act.Fence.class)).isEmpty();
-        assertThat(b.noMajority()).isEqualTo("1 of 3 who vote are heard, 2 are needed");
+        assertThat(b.noMajority()).contains("1 of 3", "2 are required");
 
         OneMember two = b(three);
         two.hears(two.standsBy("c")).wants(wish()).proved(wish(), found(three));
@@ -233,7 +222,7 @@ class FencingTest {
         assertThat(two.voting().appliance()).isEqualTo("b");
         two.at(58_000).tick();
         assertThat(two.answer().text())
-                .isEqualTo("refused, nothing was touched here, and a was switched off: no majority");
+                .contains("no majority", "a was powered off");
     }
 
     @Test

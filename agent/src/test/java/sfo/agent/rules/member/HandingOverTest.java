@@ -13,6 +13,7 @@ import sfo.agent.rules.GroupRules;
 import sfo.agent.rules.SagaInput;
 import sfo.agent.rules.SagaState;
 import sfo.agent.rules.Sample;
+import sfo.agent.rules.Says;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
@@ -177,7 +178,7 @@ class HandingOverTest {
                 .on(new Input.TargetsOpened(OFFER, List.of(), "no qemu-storage-daemon"));
         assertThat(outcome(b))
                 .isEqualTo(new SagaInput.HandedOver(
-                        false, "this side cannot take the mirror's writes: no qemu-storage-daemon"));
+                        false, "b cannot receive mirrored writes: no qemu-storage-daemon"));
         assertThat(b.memory.handOver().permit()).isEqualTo(Claim.NONE);
         for (OneMember other : List.of(
                 undoing().on(new Input.SagaWantsHandOver("files-2", released())),
@@ -194,13 +195,13 @@ class HandingOverTest {
         OneMember slow = undoing().on(new Input.SagaWantsHandOver("files-2", released()));
         assertThat(slow.at(24_999).tick().told("files-2")).isEmpty();
         assertThat(slow.at(25_000).tick().told("files-2"))
-                .containsExactly(new SagaInput.HandedOver(false, "a did not ask for the permit in time"));
+                .containsExactly(new SagaInput.HandedOver(false, "a did not request the handover permit in time"));
 
         OneMember b = offering();
         assertThat(b.at(4_999).tick().told("files-2")).isEmpty();
         assertThat(b.sent()).as("no permit that is not stored").isEmpty();
         assertThat(b.at(5_000).tick().told("files-2"))
-                .containsExactly(new SagaInput.HandedOver(false, "a did not ask for the permit in time"));
+                .containsExactly(new SagaInput.HandedOver(false, "a did not request the handover permit in time"));
         assertThat(b.tick().told("files-2")).as("once").isEmpty();
 
         OneMember asked = offering().at(3_000).hears(new GroupMessage.AskPermit("a", "files", OFFER, "nonce"));
@@ -234,16 +235,11 @@ class HandingOverTest {
         b.on(new Input.Proved(OFFER, false));
         assertThat(b.told("files-2")).isEmpty();
         assertThat(b.answer())
-                .isEqualTo(Answer.of(
-                        ExitCode.NEEDS_ATTENTION,
-                        "the permit that a was given has run out, and whether it opened can't be known from here; b"
-                                + " serves nothing. It resolves itself when a is heard again; if you know that a is"
-                                + " off: sfo resolve files"));
+                .satisfies(Says.answer(ExitCode.NEEDS_ATTENTION, "permit for a expired", "b is not serving", "sfo resolve files"));
         assertThat(b.waitsFor())
-                .isEqualTo("for word whether a serves under the permit that it was given; if it does not: sfo resolve"
-                        + " files");
+                .contains("whether a took over", "sfo resolve files");
         b.on(new Input.Proved(OFFER, true));
-        assertThat(outcome(b)).isEqualTo(new SagaInput.HandedOver(false, "the permit ran out, and a is proved dead"));
+        assertThat(outcome(b)).isEqualTo(new SagaInput.HandedOver(false, "the handover permit expired, and a is confirmed down"));
         assertThat(b.waitsFor()).isEmpty();
         assertThat(b.memory.handOver().permit())
                 .as("until the higher claim is stored nobody is confirmed under it")
@@ -297,7 +293,7 @@ class HandingOverTest {
         b.hears(new GroupMessage.Acknowledge("w", "files", back, OFFER));
         assertThat(b.told("files-2")).isEmpty();
         b.hears(new GroupMessage.Acknowledge("w", "files", back, back));
-        assertThat(outcome(b)).isEqualTo(new SagaInput.HandedOver(false, "the permit ran out, and a is proved dead"));
+        assertThat(outcome(b)).isEqualTo(new SagaInput.HandedOver(false, "the handover permit expired, and a is confirmed down"));
         b.ended("files-2", ended(false));
         assertThat(b.state.claim()).isEqualTo(back);
     }
@@ -320,7 +316,7 @@ class HandingOverTest {
         assertThat(outcome(giving().hears(Sample.serving("a", OFFER))))
                 .isEqualTo(new SagaInput.HandedOver(true, "a serves"));
         assertThat(outcome(giving().hears(Sample.standingBy("a", claim(4, "b")))))
-                .isEqualTo(new SagaInput.HandedOver(false, "a did not open; why says sfo history files on a"));
+                .isEqualTo(new SagaInput.HandedOver(false, "a did not take over; for the cause, on a, run: sfo history files"));
         assertThat(giving().hears(Sample.busy("a", OFFER)).told("files-2")).isEmpty();
         assertThat(giving().hears(Sample.busy("a", claim(4, "b"))).told("files-2"))
                 .as("it may have opened, and be on its way to release")
@@ -332,7 +328,7 @@ class HandingOverTest {
         OneMember b = giving().at(17_000).tick().on(new Input.Proved(OFFER, false));
         b.wants(new Wish.Resolve(OneMember.ROOT));
         assertThat(outcome(b)).isEqualTo(new SagaInput.HandedOver(false, "resolved by root"));
-        assertThat(b.answer()).isEqualTo(Answer.done("b serves group files again; see: sfo status"));
+        assertThat(b.answer()).satisfies(Says.answer(ExitCode.DONE, "b is resuming group files", "sfo status"));
     }
 
     @Test
@@ -394,7 +390,7 @@ class HandingOverTest {
                 .anyMatch(e -> e instanceof GroupEvent.ClaimKnown c && c.why().equals("taken back"));
         assertThat(b.memory.handOver().permit()).isEqualTo(Claim.NONE);
         assertThat(b.memory.givenUntil()).as("nothing was given").isZero();
-        assertThat(b.acts(Act.Warn.class)).containsExactly(new Act.Warn("undo of files did not come about: why"));
+        assertThat(b.acts(Act.Warn.class)).containsExactly(new Act.Warn("undo of files failed: why"));
         assertThat(b.opened().saga()).isEqualTo("files-5");
         assertThat(b.opened().order().kind()).isEqualTo(Kind.RESUME);
         assertThat(b.opened().order().by()).isEqualTo(new Requests.Operator(0, "agent", "why"));
@@ -444,8 +440,7 @@ class HandingOverTest {
         b.at(b.millis + 1).tick();
         assertThat(b.answer().exit()).isEqualTo(ExitCode.NEEDS_ATTENTION);
         assertThat(b.answer().text())
-                .startsWith("the undo did not come about: why; ")
-                .endsWith("; if none is alive: sfo resume files");
+                .contains("undo failed: why", "sfo members", "sfo resume files");
         assertThat(b.orders()).isEmpty();
     }
 
@@ -458,10 +453,7 @@ class HandingOverTest {
         assertThat(b.state.claim()).isEqualTo(claim(7, "c"));
         assertThat(b.orders()).isEmpty();
         assertThat(b.answer())
-                .isEqualTo(Answer.of(
-                        ExitCode.NEEDS_ATTENTION,
-                        "the undo did not come about, and group files is held by "
-                                + claim(7, "c").tag() + " now: sfo status files"));
+                .satisfies(Says.answer(ExitCode.NEEDS_ATTENTION, "undo failed", claim(7, "c").tag(), "sfo status files"));
     }
 
     @Test
@@ -530,7 +522,7 @@ class HandingOverTest {
         return new Act.Send("b", new GroupMessage.NotOpened("a", "files", claim, why));
     }
 
-    private static final String LATE = "the permit came too late to a, or twice";
+    private static final String LATE = "the handover permit reached a too late or was a duplicate";
 
     @Test
     void whoStandsByAsksAndPreparesAndServesUnderThePermitUntilItRunsOut() {
@@ -656,7 +648,7 @@ class HandingOverTest {
 
     @Test
     void whoDoesNotStandByOrKnowsOfAHigherClaimTakesNothing() {
-        String busy = "a does not stand by";
+        String busy = "a is not a standby";
         assertThat(offered(OneMember.serving("a", GROUP, A1)).sent()).containsExactly(refused(OFFER, busy));
         assertThat(a().hears(new GroupMessage.OfferPermit("b", "files", claim(3, "c")))
                         .sent())

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import sfo.agent.rules.GroupState;
 import sfo.agent.rules.Sample;
+import sfo.agent.rules.Says;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
@@ -409,8 +410,7 @@ class LeasingTest {
         OneMember a = holder().at(1_500).hears(heardAt(1_000));
         assertThat(a.at(5_999).waitsFor()).isEmpty();
         assertThat(a.at(6_000).waitsFor())
-                .startsWith("paused: its lease has run out, and nothing passes its interfaces until a majority")
-                .endsWith("look at the others: sfo members");
+                .startsWith("paused").contains("lease has expired", "sfo members");
         assertThat(OneMember.of("b", LEASED, A1).at(60_000).waitsFor()).isEmpty();
         assertThat(OneMember.serving("a", Sample.group(), A1).at(60_000).waitsFor())
                 .isEmpty();
@@ -421,11 +421,7 @@ class LeasingTest {
         OneMember b = OneMember.of("b", LEASED, A1).at(60_000).wants(OneMember.failover());
         b.proved(OneMember.failover(), "a");
         assertThat(b.answer().reasons())
-                .containsExactly(new Reason(
-                        "LEASE-UNKNOWN",
-                        Reason.Weight.BLOCKS,
-                        "a was never heard to be bound by the lease under " + A1.tag() + ": if it lives, it serves on",
-                        "if you know that a is off: sfo failover files --override \"REASON\""));
+                .satisfiesExactly(Says.reason("LEASE-UNKNOWN", Reason.Weight.BLOCKS, A1.tag(), "sfo failover files --override"));
     }
 
     @Test

@@ -97,7 +97,7 @@ class MemberRulesTest {
         Assessment dead = new Assessment(Sample.group(), "a", List.of(), Optional.empty());
         Decision refused =
                 decide(heldBy(A1), heard.memory(), 500, new Input.Assessed("w", failover(), Optional.of(dead), ""));
-        assertThat(answer(refused).text()).contains("has just been heard");
+        assertThat(answer(refused).text()).contains("is still responding");
         assertThat(refused.events()).isEmpty();
 
         Decision claimed =
@@ -220,7 +220,7 @@ class MemberRulesTest {
             tick = decide(serving, memory, seconds * 1_000L, new Input.Tick());
             assertThat(answers(tick)).as("after %d s", seconds).isEqualTo(seconds > 80 ? 1 : 0);
         }
-        assertThat(answer(tick).text()).contains("nothing was mirrored to a for 21 s");
+        assertThat(answer(tick).text()).contains("resync to a", "for 21 s");
         assertThat(tick.acts()).contains(new Act.AcceptLoss(false));
     }
 
@@ -274,7 +274,7 @@ class MemberRulesTest {
         Decision down = decide(serving, broken.memory(), 10, new Input.Wanted("w", resume));
         assertThat(down.acts())
                 .contains(new Act.Saga(
-                        "files-2", new SagaOrder.Say(new SagaInput.Release("taken down, to be served again"))));
+                        "files-2", new SagaOrder.Say(new SagaInput.Release("stopped for a restart"))));
         GroupState going = after(serving, down);
         assertThat(going.openOperation()).contains("files-2");
 
@@ -468,7 +468,7 @@ class MemberRulesTest {
         Decision lost = new Decision(Memory.fresh(0), List.of(), List.of(done, new Act.TellStanding(), mirror));
         Member b = OneMember.of("b", Sample.group(), Sample.claim(1, "a")).me;
         Answer where = Answer.of(
-                ExitCode.NEEDS_ATTENTION, "the journal could not be written; what became of it says: sfo status files");
+                ExitCode.NEEDS_ATTENTION, "the journal could not be written; to check the result of the operation, run: sfo status files");
         assertThat(MemberRules.unsaid(b, lost)).containsExactly(new Act.Reply("w", where), new Act.Reply("m", where));
     }
 }

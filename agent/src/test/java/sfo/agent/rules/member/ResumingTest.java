@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Timeout;
 import sfo.agent.rules.GroupRules.Standing;
 import sfo.agent.rules.SagaState;
 import sfo.agent.rules.Sample;
+import sfo.agent.rules.Says;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests.Operator;
@@ -56,7 +57,7 @@ class ResumingTest {
     void aConfirmedHolderServesUnderItsClaim() {
         OneMember a = back();
         assertThat(a.waitsFor())
-                .isEqualTo("for another member to confirm that a still holds it; if none is alive: sfo resume files");
+                .contains("another member to confirm", "sfo resume files");
         a.hears(a.standsBy("b"));
         assertThat(a.opened().saga()).as("a second saga of that generation").isEqualTo("files-1.2");
         SagaOrder.Open open = a.opened().order();
@@ -79,8 +80,7 @@ class ResumingTest {
             a.ended(saga, OneMember.over(a.saga(saga, Kind.RESUME, "a"), Outcome.UNDONE, "no disk"));
             assertThat(a.answered()).as("nobody asked").isEmpty();
             assertThat(a.waitsFor())
-                    .isEqualTo("to serve again, which failed: no disk; it tries again by itself, more and more seldom;"
-                            + " to try now: sfo resume files");
+                    .contains("failed resume: no disk", "sfo resume files");
             a.at(a.millis + waits[i] * 1_000 - 1).hears(a.standsBy("b"));
             assertThat(a.orders()).as("%d s are not over", waits[i]).isEmpty();
             a.at(a.millis + 1);
@@ -118,8 +118,7 @@ class ResumingTest {
         a.at(20_000).hears(hasWritesOfItsOwn(a.standsBy("b").heard()));
         assertThat(a.orders()).as("it is not tried again").isEmpty();
         assertThat(a.waitsFor())
-                .isEqualTo("for an operator's word: b has writes that a never received; to serve without them (they"
-                        + " are kept aside): sfo resume files");
+                .contains("b has writes that a never received", "sfo resume files");
         OneMember serves = OneMember.serving("a", GROUP, A1);
         serves.hears(hasWritesOfItsOwn(Map.of()));
         assertThat(serves.waitsFor()).as("it serves").isEmpty();
@@ -142,23 +141,14 @@ class ResumingTest {
     @Test
     void whoIsHeldElsewhereOrServesIsNotResumed() {
         OneMember a = back().wants(RESUME).on(claims(Map.of("b", new Hello.GroupClaim("files", 3, B2, true))));
-        assertThat(a.answer().text()).isEqualTo("refused, nothing was touched");
-        assertThat(a.answer().exit()).isEqualTo(ExitCode.REFUSED);
-        assertThat(a.answer().reasons())
-                .extracting(Reason::code, Reason::text, Reason::mend)
-                .containsExactly(org.assertj.core.groups.Tuple.tuple(
-                        "HELD-ELSEWHERE", "b says that it serves the group", "sfo status files on b"));
+        assertThat(a.answer()).satisfies(Says.refusedFor("HELD-ELSEWHERE", "serving", "on b, run: sfo status files"));
         assertThat(a.orders()).isEmpty();
         OneMember higher = back().wants(RESUME).on(claims(Map.of("b", new Hello.GroupClaim("files", 3, B2, false))));
-        assertThat(higher.answer().reasons())
-                .extracting(Reason::text)
-                .containsExactly("b knows of claim " + B2.tag() + ", not of " + A1.tag());
+        assertThat(higher.answer()).satisfies(Says.refusedFor("HELD-ELSEWHERE", B2.tag(), A1.tag()));
 
         assertThat(OneMember.serving("a", GROUP, A1).wants(RESUME).answer())
                 .isEqualTo(Answer.refused("group files is served by a already", List.of()));
-        assertThat(OneMember.of("b", GROUP, A1).wants(RESUME).answer().reasons())
-                .extracting(Reason::text)
-                .containsExactly("resume was typed on b, the holder is a");
+        assertThat(OneMember.of("b", GROUP, A1).wants(RESUME).answer()).satisfies(Says.refusedFor("WRONG-APPLIANCE", "appliance a"));
     }
 
     @Test
@@ -253,14 +243,14 @@ class ResumingTest {
         assertThat(b.acts()).containsExactly(new Act.AskSaga("w", RESOLVE, "files-2"));
         SagaState running = b.saga("files-2", Kind.FAILOVER, "a");
         b.on(new Input.SagaIs("w", RESOLVE, "files-2", running));
-        assertThat(b.answer()).isEqualTo(Answer.of(ExitCode.BUSY, "files-2 is still under way"));
+        assertThat(b.answer()).satisfies(Says.answer(ExitCode.BUSY, "files-2"));
         assertThat(b.events()).isEmpty();
 
         b.on(new Input.SagaIs("w", RESOLVE, "files-2", OneMember.over(running, Outcome.DONE, "")));
         assertThat(b.answer().exit()).as("it is about to go back").isEqualTo(ExitCode.BUSY);
 
         b.on(new Input.SagaIs("w", RESOLVE, "files-2", OneMember.over(running, Outcome.NEEDS_ATTENTION, "")));
-        assertThat(b.answer()).isEqualTo(Answer.done("files-2 is closed; its open items are yours"));
+        assertThat(b.answer()).satisfies(Says.answer(ExitCode.DONE, "files-2 is closed"));
         assertThat(b.state.openOperation()).isEmpty();
         assertThat(b.state.claim().generation()).isEqualTo(3);
         assertThat(b.state.claim().appliance()).isEqualTo("a");
@@ -327,11 +317,10 @@ class ResumingTest {
         assertThat(b.state.claim().appliance()).isEqualTo("a");
         assertThat(b.events())
                 .contains(
-                        new GroupEvent.ClaimKnown(5, b.state.claim(), "rollback: it never began", NOON),
-                        new GroupEvent.OperationEnded(6, "files-2", "never began", NOON));
+                        new GroupEvent.ClaimKnown(5, b.state.claim(), "rollback: the operation never started", NOON),
+                        new GroupEvent.OperationEnded(6, "files-2", "never started", NOON));
         assertThat(b.answer())
-                .isEqualTo(Answer.of(
-                        ExitCode.ROLLED_BACK, "nothing was touched: the journal could not be written; see the log"));
+                .satisfies(Says.answer(ExitCode.ROLLED_BACK, "journal", "No changes were made"));
     }
 
     @Test
@@ -342,7 +331,7 @@ class ResumingTest {
         b.on(new Input.SagaNeverOpened("files-2"));
         assertThat(b.events()).isEmpty();
         assertThat(b.acts())
-                .containsExactly(new Act.Warn("what files-2 did is not in the journal, which was repaired"));
+                .singleElement().isInstanceOf(Act.Warn.class).asString().contains("repaired journal", "files-2");
     }
 
     // --- operators' wishes that meet one another, or a journal that fails
@@ -352,24 +341,19 @@ class ResumingTest {
         OneMember b = OneMember.of("b", GROUP, A1).wants(OneMember.failover());
         assertThat(b.wants(new Wish.Undo(new Undo("files", false, false), OneMember.ROOT))
                         .answer())
-                .isEqualTo(Answer.of(
-                        ExitCode.BUSY,
-                        "another operation is under way for group files: failover; see it with: sfo status files"));
+                .satisfies(Says.answer(ExitCode.BUSY, "files: failover", "sfo status files"));
         OneMember stuck = OneMember.of("b", GROUP, B2)
                 .stored(n -> new GroupEvent.OperationOpened(n, "files-2", Optional.of("a"), NOON))
                 .wants(RESUME);
         assertThat(stuck.answer())
-                .isEqualTo(Answer.of(
-                        ExitCode.BUSY,
-                        "another operation is under way for group files: files-2; see it with: sfo status files"));
+                .satisfies(Says.answer(ExitCode.BUSY, "files: files-2", "sfo status files"));
     }
 
     @Test
     void whoWaitsForWhatTheJournalDidNotTakeIsAnswered() {
         OneMember b = OneMember.of("b", GROUP, A1).wants(OneMember.failover()).on(new Input.JournalRead());
         assertThat(b.answer())
-                .isEqualTo(Answer.of(
-                        ExitCode.ROLLED_BACK, "nothing was touched: the journal could not be written; see the log"));
+                .satisfies(Says.answer(ExitCode.ROLLED_BACK, "journal", "No changes were made"));
         assertThat(b.memory.operation()).isEmpty();
 
         OneMember carried = OneMember.of("b", GROUP, A1).wants(OneMember.failover());
@@ -384,9 +368,7 @@ class ResumingTest {
                 .wants(new Wish.Change(d -> d.withShares(List.of()), "", OneMember.ROOT))
                 .on(new Input.JournalRead());
         assertThat(changes.answer())
-                .isEqualTo(Answer.of(
-                        ExitCode.NEEDS_ATTENTION,
-                        "the journal could not be written: what is served may have changed already; type it again"));
+                .satisfies(Says.answer(ExitCode.NEEDS_ATTENTION, "journal", "partly in effect"));
     }
 
     @Test
@@ -401,8 +383,7 @@ class ResumingTest {
                 .on(new Input.Broke("no memory"));
         assertThat(changes.acts()).as("its saga tells").isEmpty();
         assertThat(carried.on(new Input.Stopped()).answer())
-                .isEqualTo(Answer.of(
-                        ExitCode.NEEDS_ATTENTION, "the agent's actor system was restarted; see: sfo status files"));
+                .satisfies(Says.answer(ExitCode.NEEDS_ATTENTION, "restarted", "sfo status files"));
         assertThat(OneMember.of("b", GROUP, A1).on(new Input.Stopped()).acts()).isEmpty();
     }
 

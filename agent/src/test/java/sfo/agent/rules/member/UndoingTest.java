@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import sfo.agent.rules.SagaInput;
 import sfo.agent.rules.Sample;
+import sfo.agent.rules.Says;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Progress;
@@ -60,7 +61,7 @@ class UndoingTest {
                 b(Sync.REPLICATING).hears(said(home(Sync.REPLICATING, ""))).wants(UNDO);
         assertThat(b.events()).containsExactly(new GroupEvent.OperationReopened(6, "files-2", "undo", NOON));
         assertThat(b.told("files-2")).containsExactly(new SagaInput.Undo("a", "root", "typed by hand"));
-        assertThat(b.shown()).containsExactly(new Progress("undo", "resync", "a has everything", "done", 0, ""));
+        assertThat(b.shown()).containsExactly(new Progress("undo", "resync", "a is up to date", "done", 0, ""));
         assertThat(b.acts(Act.AcceptLoss.class)).isEmpty();
         assertThat(b.memory.operation().orElseThrow().saga()).contains("files-2");
     }
@@ -81,7 +82,7 @@ class UndoingTest {
         assertThat(b.told("files-2")).as("home has not said so yet").isEmpty();
         b.hears(said(home(Sync.REPLICATING, ""))).at(101_000).tick();
         assertThat(b.told("files-2")).hasSize(1);
-        assertThat(b.shown()).containsExactly(new Progress("undo", "resync", "a has everything", "done", 101_000, ""));
+        assertThat(b.shown()).containsExactly(new Progress("undo", "resync", "a is up to date", "done", 101_000, ""));
         assertThat(b.at(101_500).tick().answered())
                 .as("it waits for its saga now")
                 .isEmpty();
@@ -97,9 +98,7 @@ class UndoingTest {
         }
         b.at(20_500).hears(said(home(Sync.LOST, ""))).tick();
         assertThat(b.answer())
-                .isEqualTo(Answer.refused(
-                        "b serves on: nothing was mirrored to a for 20 s; volume tank is SOLO, 5 MiB behind (copies)",
-                        List.of()));
+                .satisfies(Says.answer(ExitCode.REFUSED, "resync to a", "20 s", "tank is SOLO, 5 MiB behind (copies)", "b is still serving"));
         assertThat(b.acts(Act.AcceptLoss.class)).containsExactly(new Act.AcceptLoss(false));
         assertThat(b.memory.operation()).isEmpty();
         assertThat(b.events()).isEmpty();
@@ -128,7 +127,7 @@ class UndoingTest {
     @Test
     void whatSpeaksAgainstItIsSaidBeforeAndWhileItWaits() {
         OneMember silent = b(Sync.REPLICATING).wants(UNDO);
-        assertThat(silent.answer().text()).isEqualTo("refused, b serves on");
+        assertThat(silent.answer().text()).contains("cannot undo", "b is still serving");
         assertThat(silent.answer().reasons()).extracting(Reason::code).containsExactly("HOME-SILENT");
         assertThat(silent.memory.operation()).isEmpty();
 
@@ -151,7 +150,7 @@ class UndoingTest {
             assertThat(b.at(seconds * 1_000L).tick().answered()).isEmpty();
         }
         assertThat(b.memory.beats()).isEmpty();
-        assertThat(b.shown()).extracting(Progress::detail).last().isEqualTo("a is not heard");
+        assertThat(b.shown()).extracting(Progress::detail).last().isEqualTo("a is not responding");
         assertThat(b.told("files-2")).noneMatch(SagaInput.Undo.class::isInstance);
 
         OneMember heardAgain =
@@ -170,9 +169,7 @@ class UndoingTest {
 
     @Test
     void anUndoIsTypedOnTheSurvivorAndOnlyAwayFromHome() {
-        assertThat(OneMember.of("b", GROUP, claim(1, "a")).wants(UNDO).answer().reasons())
-                .extracting(Reason::text)
-                .containsExactly("undo was typed on b, the holder is a");
+        assertThat(OneMember.of("b", GROUP, claim(1, "a")).wants(UNDO).answer()).satisfies(Says.refusedFor("WRONG-APPLIANCE", "appliance a"));
         assertThat(OneMember.serving("a", GROUP, claim(1, "a")).wants(UNDO).answer())
                 .isEqualTo(Answer.refused("there is nothing to undo: a is the home of group files", List.of()));
     }
@@ -183,7 +180,7 @@ class UndoingTest {
         OneMember a = OneMember.serving("a", GROUP, claim(1, "a"));
         assertThat(a.wants(undo(true, true)).answer().text()).contains("nothing to undo");
         assertThat(a.acts(Act.AcceptLoss.class)).isEmpty();
-        assertThat(a.wants(undo(true, false)).answer().text()).contains("what others wrote alone is given up");
+        assertThat(a.wants(undo(true, false)).answer().text()).contains("will be discarded");
         assertThat(a.acts(Act.AcceptLoss.class)).containsExactly(new Act.AcceptLoss(true));
     }
 
@@ -264,7 +261,7 @@ class UndoingTest {
         OneMember b = OneMember.serving("b", GROUP, B2).on(new Input.SagaLooked("files-2", List.of("x")));
         b.wants(new Wish.Resume(OneMember.ROOT));
         assertThat(b.events()).containsExactly(new GroupEvent.OperationReopened(6, "files-2", "resume", NOON));
-        assertThat(b.told("files-2")).containsExactly(new SagaInput.Release("taken down, to be served again"));
+        assertThat(b.told("files-2")).containsExactly(new SagaInput.Release("stopped for a restart"));
         b.ended("files-2", Kind.FAILOVER, "a", Outcome.UNDONE, "taken down");
         assertThat(b.opened().saga()).isEqualTo("files-2.2");
         assertThat(b.opened().order().by()).isEqualTo(OneMember.ROOT);

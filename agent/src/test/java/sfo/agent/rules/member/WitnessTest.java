@@ -97,7 +97,7 @@ class WitnessTest {
         Decision later = on(A, state, heard, 7_100, new Input.Tick());
         assertThat(passes(later)).isEmpty();
         assertThat(MemberRules.waitsFor(A, state, later.memory(), at(7_100).nanos()))
-                .contains("paused", "of those who vote");
+                .contains("paused", "majority of voters");
     }
 
     @Test
