@@ -39,9 +39,9 @@ class AccountRulesTest {
         assertThat(reasons)
                 .extracting(Reason::code, Reason::weight, Reason::mend)
                 .containsExactly(
-                        tuple("ACCOUNT-MISSING", Weight.BLOCKS, "on b: groupadd -g 900 ci"),
-                        tuple("ACCOUNT-MISSING", Weight.WARNS, "on b: groupadd -g 50 staff"),
-                        tuple("ACCOUNT-DIFFERS", Weight.WARNS, "on b: usermod -u 1001 bob"));
+                        tuple("ACCOUNT-MISSING", Weight.BLOCKS, "on b, run: groupadd -g 900 ci"),
+                        tuple("ACCOUNT-MISSING", Weight.WARNS, "on b, run: groupadd -g 50 staff"),
+                        tuple("ACCOUNT-DIFFERS", Weight.WARNS, "on b, run: usermod -u 1001 bob"));
         assertThat(reasons.get(2).text()).contains("share build, docs", "1002 on b", "1001 on a");
     }
 
@@ -49,6 +49,6 @@ class AccountRulesTest {
     void withoutABackupOfThemOnlyWhatIsMissingIsKnown() {
         assertThat(AccountRules.compare(GROUP, "a", "", "b", Map.of("user bob", 1L, "group ci", 2L, "group staff", 3L)))
                 .extracting(Reason::mend)
-                .containsExactly("on b: useradd \"Jane Doe\"");
+                .containsExactly("on b, run: useradd \"Jane Doe\"");
     }
 }

@@ -255,7 +255,7 @@ class AutoRulesTest {
         assertThat(AutoRules.suspended("files", inZone("UTC"), Optional.empty()))
                 .isEmpty();
         assertThat(AutoRules.suspended("files", inZone("Mars/Base"), Optional.empty()))
-                .hasValueSatisfying(reason -> assertThat(reason.text()).contains("Mars/Base, is not known here"));
+                .hasValueSatisfying(reason -> assertThat(reason.text()).contains("Mars/Base", "unknown"));
         assertThatThrownBy(() -> AutoRules.with(btrfs(), inZone("Mars/Base"))).hasMessageContaining("Europe/Berlin");
         Optional<Reason> shown = AutoRules.wrong("files", sync("b:/x"), ServiceHistory.NONE, Optional.of("b"));
         assertThat(shown.orElseThrow().code()).isEqualTo("AUTO-SUSPENDED");
@@ -302,7 +302,7 @@ class AutoRulesTest {
         Timetable.Entry wanted = new Timetable.Entry("files", sync("/x"), Optional.empty(), false, false);
         Timetable.Entry runs = new Timetable.Entry("files", snap("s", 1, 1), Optional.empty(), true, false);
         Timetable.Entry elsewhere = new Timetable.Entry("web", snap("s", 1, 1), Optional.empty(), true, false);
-        assertThat(AutoRules.busy(List.of(wanted, runs), wanted).orElseThrow()).contains("auto-service s runs");
+        assertThat(AutoRules.busy(List.of(wanted, runs), wanted).orElseThrow()).contains("auto-service s is running");
         assertThat(AutoRules.busy(List.of(wanted, elsewhere), wanted)).isEmpty();
     }
 }

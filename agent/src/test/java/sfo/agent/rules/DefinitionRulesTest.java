@@ -268,7 +268,7 @@ class DefinitionRulesTest {
         GroupDefinition two = DefinitionRules.withVolume(GROUP, made);
         assertThat(two.volumes()).containsExactly(GROUP.volumes().get(0), made);
         assertThat(two.version()).isEqualTo(GROUP.version() + 1);
-        refused(() -> DefinitionRules.withoutVolume(two, "tank"), "it has SMB docs, NFS home");
+        refused(() -> DefinitionRules.withoutVolume(two, "tank"), "SMB docs, NFS home");
         assertThat(DefinitionRules.withoutVolume(two, "pool").volumes()).isEqualTo(GROUP.volumes());
         refused(() -> with(two, share("x", Protocol.SMB, "gone")), "volume \"gone\": expected one of tank, pool");
     }

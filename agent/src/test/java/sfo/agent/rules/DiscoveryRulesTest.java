@@ -100,10 +100,10 @@ class DiscoveryRulesTest {
     void whoDoesNotTellWhatItHasIsNamed() {
         SurveyView a = has("a", storage("drbd:", "drbd:web-2"));
         assertThat(said(travels("a", a, has("b", new StorageView("drbd:", List.of(), "drbdadm hangs")))))
-                .containsExactly("drbd:web-2 | what b has is not known: drbdadm hangs");
-        assertThat(said(travels("a", a)).get(0)).contains("what b has is not known: it does not say");
+                .containsExactly("drbd:web-2 | cannot list the storage on b: drbdadm hangs");
+        assertThat(said(travels("a", a)).get(0)).contains("on b", "no report");
         assertThat(said(travels("c", has("c", storage("drbd:", "drbd:web-2")))).get(0))
-                .contains("c is no member");
+                .contains("c is not a member");
         assertThat(said(DiscoveryRules.travels(List.of(), Sample.members("a", "b", "c"), "a", "a", List.of(a)))
                         .get(0))
                 .contains("3 members");
@@ -166,7 +166,7 @@ class DiscoveryRulesTest {
     void aPatternOfNothingNamesWhatThereIs() {
         assertThatThrownBy(() -> taken("drbd:wep-*", "drbd:web-1", "drbd:web-2"))
                 .isInstanceOf(Invalid.class)
-                .hasMessageContainingAll("--drbd", "\"wep-*\"", "that is web-1, web-2");
+                .hasMessageContainingAll("--drbd", "\"wep-*\"", "found: web-1, web-2");
     }
 
     @Test

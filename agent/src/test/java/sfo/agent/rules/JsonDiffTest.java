@@ -26,7 +26,7 @@ class JsonDiffTest {
                 "{'a':[{'name':'x','v':1}]}  | {'a':[{'name':'y'},{'name':'x','v':2}]}"
                         + " | `  a[x].v: 1 -> 2;+ a[y]: {'name':'y'}`",
                 "{'a':[{'slot':'s','v':1}]}  | {'a':[{'slot':'s','v':2}]}  | `  a[s].v: 1 -> 2`",
-                "{'a':[{'name':'x'},{'name':'y'}]} | {'a':[{'name':'y'},{'name':'x'}]} | `  a: in another order`",
+                "{'a':[{'name':'x'},{'name':'y'}]} | {'a':[{'name':'y'},{'name':'x'}]} | `  a: order changed`",
                 "{'a':[{'name':'x'},{'name':'x'}]} | {'a':[{'name':'x'},{'name':'z'}]}"
                         + " | `- a[0]: {'name':'x'};- a[1]: {'name':'x'};+ a[x]: {'name':'x'};+ a[z]: {'name':'z'}`",
                 "{'a':[{'name':'x'},{'v':1}]} | {'a':[{'name':'x'},{'v':2}]} | `  a[1].v: 1 -> 2`",

@@ -103,7 +103,7 @@ class MembersTest {
 
     @Test
     void whatMakesNoSenseIsRefusedByName() {
-        assertRefused(() -> change(BARE, "", "b"), "member", "b", "none of a, b");
+        assertRefused(() -> change(BARE, "", "b"), "member", "b", "already a member (a, b)");
         assertRefused(() -> change(BARE, "z", ""), "member", "z", "one of a, b");
         assertRefused(() -> change(BARE, "b", "c"), "b", "a standby");
         assertRefused(() -> change(BARE, "a", ""), "sfo group replace files a NEW", "sfo group destroy files");
@@ -143,10 +143,10 @@ class MembersTest {
         assertThat(DefinitionRules.flawsOfMembers(BARE, after, List.of(b, survey("c", List.of("lan7"), false, "a"))))
                 .satisfiesExactly(
                         nic -> assertThat(nic).contains("no NIC", device, "lan7"),
-                        peer -> assertThat(peer).contains("c does not know b"));
+                        peer -> assertThat(peer).contains("c does not have b as a peer"));
         assertThat(DefinitionRules.flawsOfMembers(BARE, after, List.of(b, survey("c", List.of(), true, "b"))))
                 .singleElement()
                 .asString()
-                .contains("c only votes");
+                .contains("c is a witness");
     }
 }

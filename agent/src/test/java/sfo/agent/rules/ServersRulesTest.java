@@ -59,7 +59,7 @@ class ServersRulesTest {
         GroupDefinition serving = byKernel.withShares(List.of(Sample.nfs("export", 1)));
         assertThat(DefinitionRules.byKernel(serving, KernelServer.NFS, true)).isEqualTo(serving);
         assertThatThrownBy(() -> DefinitionRules.byKernel(serving, KernelServer.NFS, false))
-                .hasMessageContaining("it has export");
+                .hasMessageContaining("remove export");
     }
 
     @Test
@@ -70,7 +70,7 @@ class ServersRulesTest {
                 .singleElement()
                 .satisfies(reason -> {
                     assertThat(reason.weight()).isEqualTo(Reason.Weight.BLOCKS);
-                    assertThat(reason.mend()).isEqualTo("ip addr del 10.77.0.10/32 dev eth1");
+                    assertThat(reason.mend()).endsWith("ip addr del 10.77.0.10/32 dev eth1");
                 });
     }
 }

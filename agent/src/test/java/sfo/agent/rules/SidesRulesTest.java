@@ -59,6 +59,6 @@ class SidesRulesTest {
         assertThat(SidesRules.damage("tank", "a", "b", List.of(0L, 1048576L)))
                 .contains("a and b: 2 blocks", "byte 0, 1048576;", "sfo cdp resync tank");
         List<Long> many = LongStream.range(0, SidesRules.ENOUGH).boxed().toList();
-        assertThat(SidesRules.damage("tank", "a", "b", many)).contains("at least 20 pieces", "0, 1, 2, 3, 4, …");
+        assertThat(SidesRules.damage("tank", "a", "b", many)).contains("at least 20 blocks", "0, 1, 2, 3, 4, …");
     }
 }

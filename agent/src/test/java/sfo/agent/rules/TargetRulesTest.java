@@ -56,9 +56,9 @@ class TargetRulesTest {
 
     @Test
     void whatIsWrongIsNamedWithWhatWasExpected() {
-        refused(() -> TargetRules.made(GROUP, wanted("vm", Optional.empty(), DISK), serials), "\"vm\"", "yet");
+        refused(() -> TargetRules.made(GROUP, wanted("vm", Optional.empty(), DISK), serials), "\"vm\"", "already use");
         String taken = Sample.target("vm", 4).iqn();
-        refused(() -> TargetRules.made(GROUP, wanted("x", Optional.of(taken), DISK), serials), taken, "vm's", "--iqn");
+        refused(() -> TargetRules.made(GROUP, wanted("x", Optional.of(taken), DISK), serials), taken, "target vm ", "--iqn");
         refused(
                 () -> TargetRules.made(GROUP, wanted("x", Optional.empty(), new NewLun("pool", 64L << 20)), serials),
                 "\"pool\"",
@@ -120,7 +120,7 @@ class TargetRulesTest {
                 List.of(),
                 List.of(),
                 Optional.of(new Requests.Chap("vm-1", "/root/db")));
-        refused(() -> TargetRules.made(then, taken, serials), "\"vm-1\"", "target vm's");
+        refused(() -> TargetRules.made(then, taken, serials), "\"vm-1\"", "target vm ");
         assertThat(TargetRules.made(GROUP, taken, serials).chapUser()).contains("vm-1");
     }
 

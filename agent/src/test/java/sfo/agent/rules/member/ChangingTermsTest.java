@@ -144,7 +144,7 @@ class ChangingTermsTest {
             c.then(16_000, settling ? new Input.Tick() : adjusted(ordered, ""));
             assertThat(c.now()).isEqualTo(c.both);
             assertThat(answer(c.last).exit()).isEqualTo(ExitCode.NEEDS_ATTENTION);
-            assertThat(answer(c.last).text()).contains("is held by 2-b");
+            assertThat(answer(c.last).text()).contains("is now claimed by 2-b");
         }
     }
 
@@ -343,7 +343,7 @@ class ChangingTermsTest {
         a.hears(new GroupMessage.Definition("b", "files", after, B2));
         assertThat(a.state.definition()).contains(after);
         assertThat(a.state.claim()).isEqualTo(B2);
-        assertThat(a.told("files-1")).containsExactly(new SagaInput.Release("group files is held by " + B2.tag()));
+        assertThat(a.told("files-1")).containsExactly(new SagaInput.Release("group files is now claimed by " + B2.tag()));
         // its agent died before that was done
         a.restarted().on(new Input.JournalRead());
         assertThat(a.orders()).isNotEmpty();

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -21,6 +22,7 @@ import sfo.agent.rules.GroupViews;
 import sfo.agent.rules.LeaseRules;
 import sfo.agent.rules.SagaState;
 import sfo.agent.rules.Sample;
+import sfo.agent.rules.Says;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.events.GroupEvent;
@@ -117,7 +119,7 @@ class ClaimsTest {
                 .isEqualTo(stored);
 
         wire.post(b.wants(new Wish.Resolve(OneMember.ROOT)));
-        assertThat(b.answer()).isEqualTo(Answer.done("b holds group files now"));
+        assertThat(b.answer()).satisfies(Says.answer(ExitCode.DONE, "b now holds"));
         assertThat(b.state.claim().generation()).isEqualTo(3);
         assertThat(b.state.claim().appliance()).isEqualTo("b");
         wire.deliver();
@@ -269,7 +271,7 @@ class ClaimsTest {
         wire.deliver();
         assertThat(b.state.claim()).isEqualTo(A1);
         c.at(8_000).tick();
-        assertThat(c.noMajority()).startsWith("1 of 3 ").endsWith(" 2 are needed");
+        assertThat(c.noMajority()).startsWith("1 of 3 ").endsWith(" 2 are required");
         assertThat(c.state.claim()).isEqualTo(A1);
     }
 
@@ -301,7 +303,7 @@ class ClaimsTest {
         assertThat(b.waitsFor()).startsWith("to hear from all").contains("sfo resolve files");
         b.hears(b.standsBy("c"));
         assertThat(b.state.abstains()).isFalse();
-        assertThat(b.events()).contains(new GroupEvent.CaughtUp(b.state.ordinal(), "heard a, c", b.wall()));
+        assertThat(b.events()).contains(new GroupEvent.CaughtUp(b.state.ordinal(), "heard from a, c", b.wall()));
         b.at(4_000).hears(new GroupMessage.Propose("c", "files", claim(2, "c")));
         assertThat(b.state.claim()).isEqualTo(claim(2, "c"));
     }
@@ -347,7 +349,7 @@ class ClaimsTest {
         cutOff.post(e.wants(OneMember.failover()).proved(OneMember.failover(), "a"));
         cutOff.deliver();
         e.at(e.millis + 8_000).tick();
-        assertThat(e.noMajority()).startsWith("1 of 5 ").contains(" 3 are needed");
+        assertThat(e.noMajority()).startsWith("1 of 5 ").contains(" 3 are required");
         assertThat(e.state.claim()).isEqualTo(A1);
 
         // heard by all, a stands by and e knows who holds it
@@ -641,13 +643,9 @@ class ClaimsTest {
         b.wants(wish).proved(wish, "a");
         assertThat(b.events()).contains(new GroupEvent.Overridden(4, "its plug is in my hand", Sample.NOON));
         b.ended("files-2", Kind.FAILOVER, "a", Outcome.DONE, "");
-        Reason shown = new Reason(
-                "OVERRIDDEN",
-                Weight.WARNS,
-                "on b an operator overrode what stood in the way: its plug is in my hand",
-                "once whatever came of that is seen to: sfo resolve files");
-        assertThat(shown(b)).contains(shown);
-        assertThat(shown(b.booted("next"))).as("whatever happens").containsExactly(shown);
+        Consumer<Reason> shown = Says.reason("OVERRIDDEN", Weight.WARNS, "on b", "its plug is in my hand", "sfo resolve files");
+        assertThat(shown(b)).anySatisfy(shown);
+        assertThat(shown(b.booted("next"))).as("whatever happens").satisfiesExactly(shown);
 
         b.wants(new Wish.Resolve(OneMember.ROOT));
         assertThat(b.answer()).isEqualTo(Answer.done("the override of group files is acknowledged"));

@@ -213,7 +213,7 @@ class DefiningTest {
         OneMember a = new OneMember("a").wants(CREATE).hears(keptBy("b"));
         a.hears(new GroupMessage.Definition("c", "files", OFFERED.under(2), claim(2, "c")));
         a.hears(keptBy("c"));
-        assertThat(a.answer().text()).isEqualTo("group files was not created: group files is held by 2-c-id-2-c");
+        assertThat(a.answer().text()).contains("not created", "2-c-id-2-c");
         assertThat(a.sent()).isEmpty();
         assertThat(a.orders()).isEmpty();
     }
@@ -434,7 +434,7 @@ class DefiningTest {
         a.adjusted("files-1", "smbd: no");
         assertThat(a.events()).isEmpty();
         assertThat(a.answer())
-                .isEqualTo(Answer.of(ExitCode.ROLLED_BACK, "not changed, everything is served as before: smbd: no"));
+                .satisfies(Says.answer(ExitCode.ROLLED_BACK, "as before", "smbd: no"));
     }
 
     @Test

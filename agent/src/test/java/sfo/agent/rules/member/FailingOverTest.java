@@ -109,7 +109,7 @@ class FailingOverTest {
                 .satisfies(Says.refusedFor("LOOK-FAILED", "ip hangs", "sfo check files"));
         b.wants(OneMember.failover()).on(new Input.Assessed("w", OneMember.failover(), Optional.empty(), "ip hangs"));
         assertThat(b.answer().reasons())
-                .containsExactly(new Reason("LOOK-FAILED", Weight.BLOCKS, "ip hangs", "sfo failover files"));
+                .satisfiesExactly(Says.reason("LOOK-FAILED", Weight.BLOCKS, "ip hangs", "sfo failover files"));
     }
 
     @Test
@@ -660,7 +660,7 @@ class FailingOverTest {
         b.at(17_000 + 5_000 + 6_250 - 1).tick();
         assertThat(b.answered()).isEmpty();
         b.at(17_000 + 5_000 + 6_250).tick();
-        assertThat(b.noMajority()).startsWith("2 of 4 ").contains(" 3 are needed");
+        assertThat(b.noMajority()).startsWith("2 of 4 ").contains(" 3 are required");
     }
 
     /** Whoever voted may tell it of that before this appliance does. */

@@ -136,7 +136,7 @@ class HandingOverTest {
         assertThat(b.memory.handOver().permit()).isEqualTo(OFFER);
 
         b.hears(new GroupMessage.Opened("a", "files", OFFER));
-        assertThat(outcome(b)).isEqualTo(new SagaInput.HandedOver(true, "a has opened"));
+        assertThat(outcome(b)).isEqualTo(new SagaInput.HandedOver(true, "a has opened its failover interfaces"));
         assertThat(b.memory.handOver().permit()).isEqualTo(Claim.NONE);
     }
 
@@ -314,7 +314,7 @@ class HandingOverTest {
                 .as("nothing was given yet")
                 .isEmpty();
         assertThat(outcome(giving().hears(Sample.serving("a", OFFER))))
-                .isEqualTo(new SagaInput.HandedOver(true, "a serves"));
+                .isEqualTo(new SagaInput.HandedOver(true, "a is serving the group"));
         assertThat(outcome(giving().hears(Sample.standingBy("a", claim(4, "b")))))
                 .isEqualTo(new SagaInput.HandedOver(false, "a did not take over; for the cause, on a, run: sfo history files"));
         assertThat(giving().hears(Sample.busy("a", OFFER)).told("files-2")).isEmpty();
@@ -540,7 +540,7 @@ class HandingOverTest {
         a.at(15_999).hears(permitFor(nonce));
         assertThat(a.events())
                 .containsExactly(
-                        new GroupEvent.ClaimKnown(3, OFFER, "permitted by b", a.wall()),
+                        new GroupEvent.ClaimKnown(3, OFFER, "handover permitted by b", a.wall()),
                         new GroupEvent.OperationOpened(4, "files-3", Optional.of("b"), a.wall()));
         SagaOrder.Open open = a.opened().order();
         assertThat(a.opened().saga()).isEqualTo("files-3");

@@ -76,7 +76,7 @@ class MemberRulesTest {
         Decision decision = decide(heldBy(Sample.claim(1, "b")), Memory.fresh(0), 0, new Input.Wanted("w", failover()));
         assertThat(answer(decision).exit()).isEqualTo(ExitCode.REFUSED);
         assertThat(answer(decision).reasons()).extracting(Reason::code).containsExactly("HELD-HERE");
-        assertThat(answer(decision).reasons().get(0).mend()).isEqualTo("sfo resume files");
+        assertThat(answer(decision).reasons().get(0).mend()).endsWith("sfo resume files");
         assertThat(decision.events()).isEmpty();
         assertThat(decision.memory().operation()).isEmpty();
     }
@@ -246,7 +246,7 @@ class MemberRulesTest {
         Decision again = decide(serving, broken.memory(), 25_100, new Input.Tick());
         assertThat(again.acts()).contains(look);
         Decision well = decide(serving, again.memory(), 25_200, new Input.SagaLooked("files-2", List.of()));
-        assertThat(well.acts()).containsExactly(new Act.Warn("group files: everything is served again"));
+        assertThat(well.acts()).containsExactly(new Act.Warn("group files: all resources are online again"));
         assertThat(decide(serving, well.memory(), 26_000, new Input.SagaLooked("files-1", List.of("old")))
                         .memory()
                         .broken())

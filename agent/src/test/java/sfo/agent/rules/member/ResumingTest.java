@@ -63,7 +63,7 @@ class ResumingTest {
         SagaOrder.Open open = a.opened().order();
         assertThat(open.kind()).isEqualTo(Kind.RESUME);
         assertThat(open.claim()).isEqualTo(A1);
-        assertThat(open.by()).isEqualTo(new Operator(0, "agent", "b confirms the claim"));
+        assertThat(open.by()).isEqualTo(new Operator(0, "agent", "b confirmed the claim"));
         assertThat(open.plan().from()).isEqualTo("a");
         assertThat(a.state.claim()).isEqualTo(A1);
         assertThat(a.state.returnsTo()).as("it is nobody else's").isEmpty();
@@ -147,7 +147,7 @@ class ResumingTest {
         assertThat(higher.answer()).satisfies(Says.refusedFor("HELD-ELSEWHERE", B2.tag(), A1.tag()));
 
         assertThat(OneMember.serving("a", GROUP, A1).wants(RESUME).answer())
-                .isEqualTo(Answer.refused("group files is served by a already", List.of()));
+                .satisfies(Says.answer(ExitCode.REFUSED, "a is already serving"));
         assertThat(OneMember.of("b", GROUP, A1).wants(RESUME).answer()).satisfies(Says.refusedFor("WRONG-APPLIANCE", "appliance a"));
     }
 
@@ -232,7 +232,7 @@ class ResumingTest {
                 .containsExactly(
                         new GroupEvent.ClaimKnown(4, b.state.claim(), "resolved by root", NOON),
                         new GroupEvent.Defined(5, GROUP.under(2), NOON));
-        assertThat(b.answer()).isEqualTo(Answer.done("b holds group files now"));
+        assertThat(b.answer()).satisfies(Says.answer(ExitCode.DONE, "b now holds"));
     }
 
     @Test
@@ -374,7 +374,7 @@ class ResumingTest {
     @Test
     void whatBreaksBeforeItsSagaTouchedNothing() {
         OneMember b = OneMember.of("b", GROUP, A1).wants(OneMember.failover()).on(new Input.Broke("no memory"));
-        assertThat(b.answer()).isEqualTo(Answer.of(ExitCode.ROLLED_BACK, "nothing was touched: no memory"));
+        assertThat(b.answer()).satisfies(Says.answer(ExitCode.ROLLED_BACK, "no changes", "no memory"));
         OneMember carried = OneMember.of("b", GROUP, A1).wants(OneMember.failover());
         carried.proved(OneMember.failover(), "a").on(new Input.Broke("no memory"));
         assertThat(carried.acts()).isEmpty();

@@ -67,7 +67,7 @@ class TwoSurvivorsTest {
         b.at(600).hears(new GroupMessage.Acknowledge("c", "files", mine, mine));
         assertThat(b.events()).isEmpty();
         b.at(8_001).tick();
-        assertThat(b.noMajority()).contains("2 of 5", "3 are needed");
+        assertThat(b.noMajority()).contains("2 of 5", "3 are required");
         assertThat(b.answer().reasons().get(0).mend()).contains("--override \"REASON\"");
     }
 

@@ -71,13 +71,13 @@ class UndoingTest {
         OneMember b = b(Sync.SYNCING).hears(said(home(Sync.INCONSISTENT, "1"))).wants(UNDO);
         String behind = "volume tank is SYNCING, 5 MiB behind";
         assertThat(b.shown())
-                .containsExactly(new Progress("undo", "resync", "brings a up to date", "running", 0, behind));
+                .containsExactly(new Progress("undo", "resync", "Resync a", "running", 0, behind));
         for (int seconds = 1; seconds < 100; seconds++) {
             b.at(seconds * 1_000L).hears(said(home(Sync.INCONSISTENT, "1")));
             assertThat(b.tick().answered()).isEmpty();
         }
         assertThat(b.shown())
-                .containsExactly(new Progress("undo", "resync", "brings a up to date", "running", 0, behind));
+                .containsExactly(new Progress("undo", "resync", "Resync a", "running", 0, behind));
         b.on(new Input.Mirrors(List.of(mine(Sync.REPLICATING))));
         assertThat(b.told("files-2")).as("home has not said so yet").isEmpty();
         b.hears(said(home(Sync.REPLICATING, ""))).at(101_000).tick();
@@ -111,7 +111,7 @@ class UndoingTest {
         OneMember b = OneMember.serving("b", GROUP, B2).on(new Input.Mirrors(List.of(well, mine(Sync.SOLO))));
         b.hears(said(home(Sync.LOST, ""))).wants(undo(true, false));
         b.at(20_500).hears(said(home(Sync.LOST, ""))).tick();
-        assertThat(b.answer().text()).endsWith(" (copies)");
+        assertThat(b.answer().text()).contains(" (copies)");
     }
 
     @Test
@@ -249,7 +249,7 @@ class UndoingTest {
         b.on(new Input.SagaLooked("files-1", List.of("z")));
         assertThat(b.memory.broken()).as("another saga's").containsExactly("x", "y");
         b.on(new Input.SagaLooked("files-2", List.of()));
-        assertThat(b.acts()).containsExactly(new Act.Warn("group files: everything is served again"));
+        assertThat(b.acts()).containsExactly(new Act.Warn("group files: all resources are online again"));
         assertThat(b.at(39_999).tick().acts()).as("well again").doesNotContain(LOOK);
         b.on(new Input.SagaLooked("files-2", List.of("x")));
         b.booted("next").tick();

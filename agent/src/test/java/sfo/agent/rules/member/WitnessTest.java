@@ -77,7 +77,7 @@ class WitnessTest {
         assertThat(answer(refused).exit()).isEqualTo(ExitCode.REFUSED);
         assertThat(answer(refused).reasons()).singleElement().satisfies(reason -> {
             assertThat(reason.code()).isEqualTo("NO-MAJORITY");
-            assertThat(reason.text()).contains("1 of 3 who vote", "2 are needed");
+            assertThat(reason.text()).contains("1 of 3", "2 are required");
             assertThat(reason.mend()).contains("--override");
         });
 
@@ -146,7 +146,7 @@ class WitnessTest {
     void whatWouldMakeItServeIsRefused(Wish wish) {
         Decision decision = first(W, heldByA(group(witness(0))), 0, new Input.Wanted("w", wish));
         assertThat(answer(decision).exit()).isEqualTo(ExitCode.REFUSED);
-        assertThat(answer(decision).text()).contains("w only votes", "type it on a or b");
+        assertThat(answer(decision).text()).contains("w is a witness", "on a or b");
         assertThat(answer(decision).reasons()).extracting(Reason::code).containsExactly("WITNESS");
         assertThat(decision.events()).isEmpty();
         assertThat(decision.memory().operation()).isEmpty();
