@@ -34,7 +34,7 @@ class MembershipIT {
             early.awaitMembers("a=up b=up");
             late.awaitMembers("a=up b=up");
             assertThat(cluster(late)).isEqualTo(formed);
-            assertThat(early.log()).doesNotContain("restarts the actor system");
+            assertThat(early.log()).doesNotContain("restarting the actor system");
         }
     }
 
@@ -62,7 +62,7 @@ class MembershipIT {
             b.awaitLog("obeyed [saga, open]");
 
             a.thaw();
-            b.awaitLog("joins when the operation that is under way here has ended");
+            b.awaitLog("will rejoin when the operation in progress has finished");
             assertThat(a.members()).isEqualTo("a=up");
             assertThat(b.members()).isEqualTo("b=up");
 
@@ -70,7 +70,7 @@ class MembershipIT {
             a.awaitMembers("a=up b=up");
             b.awaitMembers("a=up b=up");
             assertThat(cluster(b)).isEqualTo(older);
-            assertThat(a.log()).doesNotContain("restarts the actor system");
+            assertThat(a.log()).doesNotContain("restarting the actor system");
         }
     }
 
@@ -91,7 +91,7 @@ class MembershipIT {
             a.awaitMembers("a=up");
             b.thaw();
 
-            b.awaitLog("was left behind");
+            b.awaitLog("no longer includes this appliance");
             a.awaitMembers("a=up b=up");
             b.awaitMembers("a=up b=up");
             assertThat(b.hello().orElseThrow().uid()).isNotEqualTo(uid);
@@ -119,7 +119,7 @@ class MembershipIT {
             b.freeze();
             a.awaitMembers("a=up");
             b.thaw();
-            b.awaitLog("joins when the operation that is under way here has ended");
+            b.awaitLog("will rejoin when the operation in progress has finished");
             assertThat(b.hello().orElseThrow().uid()).isEqualTo(uid);
 
             b.tell("saga closed");
@@ -142,7 +142,7 @@ class MembershipIT {
             b.thaw();
             a.awaitMembers("a=up b=up");
             b.awaitMembers("a=up b=up");
-            assertThat(a.log() + b.log()).doesNotContain("restarts the actor system");
+            assertThat(a.log() + b.log()).doesNotContain("restarting the actor system");
         }
     }
 
@@ -219,7 +219,7 @@ class MembershipIT {
             a.awaitMembers("a=up b=up c=unreachable");
             b.kill();
             AgentProcess again = site.start("b");
-            again.awaitLog("joins the cluster of a");
+            again.awaitLog("joining the cluster of a");
             again.tell("say a here");
             a.awaitLog("heard here from b");
             a.tell("say b there");

@@ -66,7 +66,8 @@ class StartIT {
             first.awaitMembers("a=up");
             AgentProcess second = site.start("a");
             assertThat(second.awaitExit()).isEqualTo(3);
-            assertThat(second.log()).contains("another agent runs in " + site.data("a") + " with pid " + first.pid());
+            assertThat(second.log())
+                    .contains("another agent is running in " + site.data("a") + " with pid " + first.pid());
             assertThat(first.members()).isEqualTo("a=up");
         }
     }
@@ -112,7 +113,7 @@ class StartIT {
             Files.move(site.data("a"), site.data("b"));
             AgentProcess second = site.start("b");
             assertThat(second.awaitExit()).isEqualTo(3);
-            assertThat(second.log()).contains("is the journal of the appliance \"a\", and this one is \"b\"");
+            assertThat(second.log()).contains("is the journal of the appliance \"a\", but this appliance is \"b\"");
         }
     }
 
@@ -134,7 +135,7 @@ class StartIT {
             taken.bind(new java.net.InetSocketAddress(site.address("a"), 7800));
             AgentProcess agent = site.start("a");
             assertThat(agent.awaitExit()).isEqualTo(3);
-            assertThat(agent.log()).contains("can't listen on " + site.address("a") + ":7800");
+            assertThat(agent.log()).contains("cannot listen on " + site.address("a") + ":7800");
         }
     }
 }

@@ -119,7 +119,10 @@ final class BackupStore {
             return Optional.of(new Entry(ref, Optional.empty()));
         }
         if (name.endsWith(".tmp")) {
-            setAside(ref, file, "the agent or the host stopped while the backup was being written; it was never acknowledged");
+            setAside(
+                    ref,
+                    file,
+                    "the agent or the host stopped while the backup was being written; it was never acknowledged");
         }
         if (whole) {
             return Optional.empty();

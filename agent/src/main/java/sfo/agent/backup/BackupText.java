@@ -33,8 +33,8 @@ final class BackupText {
             }
         }
         if (ends.size() != LINES || ends.get(LINES - 1) != file.length - 1) {
-            throw new BadBackup(
-                    "truncated or malformed: " + ends.size() + " complete lines in " + file.length + " bytes; expected " + LINES);
+            throw new BadBackup("truncated or malformed: " + ends.size() + " complete lines in " + file.length
+                    + " bytes; expected " + LINES);
         }
         int body = ends.get(LINES - 2) + 1;
         String found = new String(file, body, file.length - body, StandardCharsets.UTF_8);

@@ -180,8 +180,8 @@ final class BackupVault {
         BackupRef ref = sequence.isPresent()
                 ? index.find(appliance, sequence.getAsLong())
                 : newest(appliance)
-                        .orElseThrow(() -> new BadBackup(
-                                "no valid config backup of " + appliance + " is stored on this appliance; see: sfo backup list"))
+                        .orElseThrow(() -> new BadBackup("no valid config backup of " + appliance
+                                + " is stored on this appliance; see: sfo backup list"))
                         .ref();
         return new String(BackupText.write(load(ref).backup()), StandardCharsets.UTF_8);
     }
@@ -275,7 +275,8 @@ final class BackupVault {
     private static BackupHeader headerOf(String peer, String json) throws BadBackup {
         BackupHeader header = BackupRules.header(json);
         if (!header.appliance().equals(peer)) {
-            throw new BadBackup(peer + " sent a backup of " + header.appliance() + ": an appliance may only send its own");
+            throw new BadBackup(
+                    peer + " sent a backup of " + header.appliance() + ": an appliance may only send its own");
         }
         return header;
     }

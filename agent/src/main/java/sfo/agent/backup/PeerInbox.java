@@ -93,7 +93,9 @@ final class PeerInbox extends AbstractBehavior<PeerInbox.Command> {
                 return holds(v);
             });
         } else {
-            getContext().getLog().warn("ignoring a backup delivery from {} of unexpected type {}", peer, received.getClass());
+            getContext()
+                    .getLog()
+                    .warn("ignoring a backup delivery from {} of unexpected type {}", peer, received.getClass());
             confirmTo.tell(ConsumerController.confirmed());
         }
         return this;

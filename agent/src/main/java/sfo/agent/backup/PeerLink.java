@@ -188,7 +188,12 @@ final class PeerLink extends AbstractBehavior<PeerLink.Command> {
         boolean reachable = heardAt.isPresent() && since(heardAt.get()).compareTo(pace.silent()) < 0;
         become(new State(state.peer(), reachable, state.holds(), state.refused()));
         if (reachable && inFlight && since(sentAt).compareTo(STALLED) > 0) {
-            getContext().getLog().warn("{} has not confirmed a config backup for {}; restarting the transfer", state.peer(), STALLED);
+            getContext()
+                    .getLog()
+                    .warn(
+                            "{} has not confirmed a config backup for {}; restarting the transfer",
+                            state.peer(),
+                            STALLED);
             getContext().stop(producer);
             producer = startProducer();
         }

@@ -77,7 +77,9 @@ final class ActorSystems implements AutoCloseable {
         try {
             Native.boundOwnSilence(SILENCE);
         } catch (IOException e) {
-            log.warn("cannot set a TCP timeout, so connections to peers that lose power will stay open: {}", e.getMessage());
+            log.warn(
+                    "cannot set a TCP timeout, so connections to peers that lose power will stay open: {}",
+                    e.getMessage());
         }
     }
 

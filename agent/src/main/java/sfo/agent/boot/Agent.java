@@ -103,7 +103,8 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
     private static StartRefused cannotListen(String host, int port, Exception e) {
         return new StartRefused(
                 "cannot listen on " + host + ":" + port + " (sfo.endpoint): " + e.getMessage()
-                        + "; check that the address belongs to this host and that the port is free: ss -ltnp sport = :" + port,
+                        + "; check that the address belongs to this host and that the port is free: ss -ltnp sport = :"
+                        + port,
                 e);
     }
 
@@ -223,7 +224,7 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
                                 .toCompletableFuture()
                                 // an actor system that ends takes its clock along, and the ask's own limit with it
                                 .orTimeout(3, TimeUnit.SECONDS))
-                .orElseGet(
-                        () -> CompletableFuture.failedFuture(new IllegalStateException("the actor system is restarting")));
+                .orElseGet(() ->
+                        CompletableFuture.failedFuture(new IllegalStateException("the actor system is restarting")));
     }
 }

@@ -197,7 +197,8 @@ public final class DataFolder implements AutoCloseable {
             freeIfFull(folder, disk);
             Optional<String> full = full(folder, disk);
             if (full.isPresent()) {
-                throw new StartRefused(full.get() + "; free disk space and start the agent again; running services are not affected");
+                throw new StartRefused(
+                        full.get() + "; free disk space and start the agent again; running services are not affected");
             }
             channel.truncate(0);
             writePid(channel);

@@ -88,8 +88,9 @@ public final class Journal {
             boolean voted = text.endsWith(ONLY_VOTES);
             String name = voted ? text.substring(0, text.length() - ONLY_VOTES.length()) : text;
             if (!name.equals(appliance)) {
-                throw new StartRefused(folder + " is the journal of the appliance \"" + name + "\", but this appliance is \""
-                        + appliance + "\": correct sfo.appliance or sfo.data, or move that directory away");
+                throw new StartRefused(
+                        folder + " is the journal of the appliance \"" + name + "\", but this appliance is \""
+                                + appliance + "\": correct sfo.appliance or sfo.data, or move that directory away");
             } else if (witness && !voted) {
                 throw new StartRefused(
                         folder + " is the journal of an appliance that may serve groups, but this agent is"
@@ -214,7 +215,10 @@ public final class Journal {
         Instant now = Instant.now();
         Path copy = data.resolve("journal.damaged-" + STAMP.format(now));
         log.error(
-                "the journal in {} is damaged ({}); copying it to {} and repairing it", folder, found.getMessage(), copy);
+                "the journal in {} is damaged ({}); copying it to {} and repairing it",
+                folder,
+                found.getMessage(),
+                copy);
         try {
             copyFolder(folder, copy);
         } catch (IOException e) {

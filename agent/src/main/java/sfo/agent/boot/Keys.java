@@ -35,6 +35,7 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.bouncycastle.util.io.pem.PemObject;
 import org.bouncycastle.util.io.pem.PemWriter;
 import sfo.config.load.Settings;
+import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
 
 /**
@@ -55,7 +56,12 @@ public final class Keys {
      * @throws StartRefused if half of a pair exists, or the folder can't be written
      */
     public static void make(Path folder, List<String> appliances) {
-        appliances.forEach(name -> Names.name("appliance", name));
+        appliances.forEach(name -> Names.appliance("appliance", name));
+        for (String name : appliances) {
+            if (name.equalsIgnoreCase("ca")) {
+                throw new Invalid("appliance", name, "another name; ca.key and ca.crt are the files of the CA");
+            }
+        }
         try {
             Files.createDirectories(folder);
             Authority authority = authority(folder);

@@ -36,7 +36,8 @@ public final class Main implements Runnable {
 
     @Option(
             names = "--witness",
-            description = "Run as a witness, which only votes and does not need root. Requires witness = true in the settings file.")
+            description =
+                    "Run as a witness, which only votes and does not need root. Requires witness = true in the settings file.")
     private boolean witness;
 
     Main() {}
@@ -73,7 +74,8 @@ public final class Main implements Runnable {
 
     @Command(
             name = "keys",
-            description = "Create a certificate authority, and a key and certificate for each appliance. Existing files are kept.",
+            description =
+                    "Create a certificate authority, and a key and certificate for each appliance. Existing files are kept.",
             mixinStandardHelpOptions = true,
             footer = {"", "Example: sfo agent keys --out /root/sfo-keys a b"})
     void keys(
@@ -84,7 +86,9 @@ public final class Main implements Runnable {
         for (String appliance : appliances) {
             log.info("copy {}.key, {}.crt and ca.crt from {} to appliance {}", appliance, appliance, out, appliance);
         }
-        log.info("keep {} safe and off the appliances: anyone who has this key can join the cluster", out.resolve("ca.key"));
+        log.info(
+                "keep {} safe and off the appliances: anyone who has this key can join the cluster",
+                out.resolve("ca.key"));
     }
 
     /**

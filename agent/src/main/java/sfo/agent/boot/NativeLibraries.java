@@ -47,8 +47,8 @@ final class NativeLibraries {
         Path file = place.resolve(name);
         try (InputStream shipped = JniDBFactory.class.getResourceAsStream(resources + name)) {
             if (shipped == null) {
-                throw new StartRefused(
-                        "this build does not contain " + resources + name + "; to rebuild, run: ./mvnw -DskipTests package");
+                throw new StartRefused("this build does not contain " + resources + name
+                        + "; to rebuild, run: ./mvnw -DskipTests package");
             }
             byte[] library = shipped.readAllBytes();
             DataFolder.make(data);

@@ -27,7 +27,8 @@ import sfo.protocol.model.ServiceRun;
 
 @Command(
         name = "auto",
-        description = "Manage auto-services: scheduled snapshot, scrub, sync and tiering jobs that run on the active appliance.",
+        description =
+                "Manage auto-services: scheduled snapshot, scrub, sync and tiering jobs that run on the active appliance.",
         subcommands = {
             AutoVerbs.ListVerb.class,
             AutoVerbs.Show.class,
@@ -44,8 +45,8 @@ final class AutoVerbs extends Menu {
                 names = "--snap",
                 description =
                         "Snapshot service: takes read-only snapshots of the volume. They are stored in .snapshots at the"
- + " volume's root (btrfs), in the pool (ZFS), or as images next to the volume's image (other file"
- + " systems on the built-in mirror).")
+                                + " volume's root (btrfs), in the pool (ZFS), or as images next to the volume's image (other file"
+                                + " systems on the built-in mirror).")
         boolean snap;
 
         @Option(
@@ -56,13 +57,15 @@ final class AutoVerbs extends Menu {
 
         @Option(
                 names = "--sync",
-                description = "Sync service: keeps a copy at another location up to date, using rsync or btrfs or ZFS send streams.")
+                description =
+                        "Sync service: keeps a copy at another location up to date, using rsync or btrfs or ZFS send streams.")
         boolean sync;
 
         @Option(
                 names = "--tier",
-                description = "Tiering service: moves matching files to another location. Each file is copied, verified by"
- + " checksum and then deleted from the volume.")
+                description =
+                        "Tiering service: moves matching files to another location. Each file is copied, verified by"
+                                + " checksum and then deleted from the volume.")
         boolean tier;
 
         List<Kind> chosen() {
@@ -118,9 +121,9 @@ final class AutoVerbs extends Menu {
             name = "create",
             description = {
                 "Create a scheduled auto-service.",
-"Run this command on the active appliance. The service fails over with the group.",
+                "Run this command on the active appliance. The service fails over with the group.",
                 "Only one service runs on a volume at a time. Runs missed during a failover or a pause are made"
- + " up by a single run."
+                        + " up by a single run."
             },
             footer = {
                 "",
@@ -142,7 +145,10 @@ final class AutoVerbs extends Menu {
         @picocli.CommandLine.Mixin
         Kinds kinds = new Kinds();
 
-        @Option(names = "--volume", paramLabel = "VOLUME", description = "The volume that the service works on. Optional if the group has only one volume.")
+        @Option(
+                names = "--volume",
+                paramLabel = "VOLUME",
+                description = "The volume that the service works on. Optional if the group has only one volume.")
         @Nullable
         String volume;
 
@@ -150,49 +156,60 @@ final class AutoVerbs extends Menu {
                 names = "--at",
                 required = true,
                 paramLabel = "CRON",
-                description = "The schedule: five cron fields (minute, hour, day of month, month, day of week), or @hourly,"
- + " @daily, @weekly or @monthly.")
+                description =
+                        "The schedule: five cron fields (minute, hour, day of month, month, day of week), or @hourly,"
+                                + " @daily, @weekly or @monthly.")
         String at = "";
 
-        @Option(names = "--zone", paramLabel = "ZONE", description = "The time zone of the schedule. Default: the agent's time zone.")
+        @Option(
+                names = "--zone",
+                paramLabel = "ZONE",
+                description = "The time zone of the schedule. Default: the agent's time zone.")
         @Nullable
         String zone;
 
         @Option(
                 names = "--keep",
                 paramLabel = "N",
-                description = "Keep at most N snapshots and delete older ones. Applies to --snap, and to the destination of a"
- + " --sync that uses send streams.")
+                description =
+                        "Keep at most N snapshots and delete older ones. Applies to --snap, and to the destination of a"
+                                + " --sync that uses send streams.")
         int keep;
 
         @Option(
                 names = "--keep-days",
                 paramLabel = "DAYS",
-                description = "Delete snapshots older than DAYS days, except the newest. Applies to the same services as --keep.")
+                description =
+                        "Delete snapshots older than DAYS days, except the newest. Applies to the same services as --keep.")
         int keepDays;
 
         @Option(
                 names = "--to",
                 paramLabel = "DESTINATION",
-                description =
-                        "The destination for --sync or --tier: /DIRECTORY (must exist on every member),"
- + " [USER@]HOST:/DIRECTORY (needs non-interactive SSH key login) or rsync://HOST/MODULE. A --sync"
- + " can also use incremental send streams, which include everything on the volume, even the agent's"
- + " own files: zfs://[USER@]HOST/POOL/DATASET (a new dataset) or btrfs://[USER@]HOST/DIRECTORY. Omit"
- + " the host for a local stream destination.")
+                description = "The destination for --sync or --tier: /DIRECTORY (must exist on every member),"
+                        + " [USER@]HOST:/DIRECTORY (needs non-interactive SSH key login) or rsync://HOST/MODULE. A --sync"
+                        + " can also use incremental send streams, which include everything on the volume, even the agent's"
+                        + " own files: zfs://[USER@]HOST/POOL/DATASET (a new dataset) or btrfs://[USER@]HOST/DIRECTORY. Omit"
+                        + " the host for a local stream destination.")
         String to = "";
 
         @Option(
                 names = "--path",
                 paramLabel = "DIRECTORY",
-                description = "Limit --sync or --tier to this directory of the volume. The agent's own files are never copied."
- + " LUN files are copied only by a --sync from btrfs.")
+                description =
+                        "Limit --sync or --tier to this directory of the volume. The agent's own files are never copied."
+                                + " LUN files are copied only by a --sync from btrfs.")
         String path = "";
 
-        @Option(names = "--delete", description = "With --sync, delete files at the destination that no longer exist on the volume.")
+        @Option(
+                names = "--delete",
+                description = "With --sync, delete files at the destination that no longer exist on the volume.")
         boolean deletes;
 
-        @Option(names = "--older-than", paramLabel = "DAYS", description = "With --tier, move only files that have not been modified for DAYS days.")
+        @Option(
+                names = "--older-than",
+                paramLabel = "DAYS",
+                description = "With --tier, move only files that have not been modified for DAYS days.")
         int olderThan;
 
         @Option(
@@ -205,8 +222,9 @@ final class AutoVerbs extends Menu {
         @Option(
                 names = "--pattern",
                 paramLabel = "PATTERN",
-                description = "With --tier, move only files whose name matches PATTERN, such as *.iso. A pattern that contains"
- + " / is matched against the path.")
+                description =
+                        "With --tier, move only files whose name matches PATTERN, such as *.iso. A pattern that contains"
+                                + " / is matched against the path.")
         String pattern = "";
 
         @Override
@@ -259,7 +277,8 @@ final class AutoVerbs extends Menu {
                     .filter(v -> group == null || v.group().equals(group))
                     .filter(v -> chosen.isEmpty() || chosen.contains(v.service().kind()))
                     .toList();
-            return Answer.done(shown.isEmpty() ? "No auto-services found. To create one, run: sfo auto create" : "", shown);
+            return Answer.done(
+                    shown.isEmpty() ? "No auto-services found. To create one, run: sfo auto create" : "", shown);
         }
 
         @Override
@@ -331,7 +350,9 @@ final class AutoVerbs extends Menu {
                     .row("state", word(v.state()))
                     .row("next", next(v));
             if (!s.destination().isEmpty()) {
-                table.row("destination", s.destination() + (s.deletes() ? ", deletes files that no longer exist on the volume" : ""));
+                table.row(
+                        "destination",
+                        s.destination() + (s.deletes() ? ", deletes files that no longer exist on the volume" : ""));
             }
             keeps(s.retention()).ifPresent(text -> table.row("keeps", text));
             moves(s.selection()).ifPresent(text -> table.row("moves", text));

@@ -26,9 +26,8 @@ final class BackupExport extends Verb {
             index = "0",
             arity = "0..1",
             paramLabel = "APPLIANCE",
-            description =
-                    "The appliance that was backed up. Default: this appliance. A backup contains the groups that"
- + " were active on that appliance.")
+            description = "The appliance that was backed up. Default: this appliance. A backup contains the groups that"
+                    + " were active on that appliance.")
     @Nullable
     String appliance;
 

@@ -27,25 +27,36 @@ import sfo.protocol.model.Names;
         name = "restore",
         description = {
             "Restore a group's configuration from a backup.",
-"The command shows the changes and asks for confirmation. Files on volumes are not changed.",
+            "The command shows the changes and asks for confirmation. Files on volumes are not changed.",
             "If the group exists, its shares, targets and services are rolled back.",
             "If the group no longer exists on any appliance, it is rebuilt from this appliance's data disks"
- + " and started. Warning: if another appliance still serves the group, the data will diverge."
+                    + " and started. Warning: if another appliance still serves the group, the data will diverge."
         },
         footer = {"", "Examples:", "  sfo backup restore g1 a 16 --dry-run", "  sfo backup restore g1 --file a.backup"})
 final class BackupRestore extends Verb {
     @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
     String group = "";
 
-    @Parameters(index = "1", arity = "0..1", paramLabel = "APPLIANCE", description = "The appliance that was backed up.")
+    @Parameters(
+            index = "1",
+            arity = "0..1",
+            paramLabel = "APPLIANCE",
+            description = "The appliance that was backed up.")
     @Nullable
     String appliance;
 
-    @Parameters(index = "2", arity = "0..1", paramLabel = "NUMBER", description = "The backup number, as shown by: sfo backup list")
+    @Parameters(
+            index = "2",
+            arity = "0..1",
+            paramLabel = "NUMBER",
+            description = "The backup number, as shown by: sfo backup list")
     @Nullable
     String number;
 
-    @Option(names = "--file", paramLabel = "FILE", description = "Restore from an exported backup file instead of APPLIANCE and NUMBER.")
+    @Option(
+            names = "--file",
+            paramLabel = "FILE",
+            description = "Restore from an exported backup file instead of APPLIANCE and NUMBER.")
     @Nullable
     String file;
 

@@ -18,7 +18,7 @@ import sfo.protocol.model.Names;
 @Command(
         name = "backup",
         description = "Manage config backups: versioned, checksummed and signed copies of an appliance's configuration,"
- + " stored on every peer.",
+                + " stored on every peer.",
         subcommands = {
             BackupVerbs.Now.class,
             BackupVerbs.ListVerb.class,
@@ -33,7 +33,7 @@ final class BackupVerbs extends Menu {
             name = "now",
             description =
                     "Back up this appliance's configuration and send the backup to every peer. The command returns"
- + " when each peer has stored it or is found to be unreachable.",
+                            + " when each peer has stored it or is found to be unreachable.",
             footer = {"", "Example: sfo backup now"})
     static final class Now extends LookVerbs.Look {
         @Override

@@ -26,9 +26,9 @@ import sfo.protocol.model.Volume;
         description = {
             "Create a volume with a file system that fails over with a group.",
             "Run this command on the active appliance. It prompts for missing values. By default, the volume"
- + " uses the built-in mirror.",
+                    + " uses the built-in mirror.",
             "With a pattern and no volume name, a volume is created for every match. If any match cannot be"
- + " added, none is. The group stores the pattern, and later matches are reported by: sfo check"
+                    + " added, none is. The group stores the pattern, and later matches are reported by: sfo check"
         },
         footer = {
             "",
@@ -50,7 +50,6 @@ final class CdpCreate extends Verb {
     private static final Pattern LUN = Pattern.compile(
             "(\\d{1,3}(?:\\.\\d{1,3}){3})(:\\d{1,5})?,((?:iqn|eui|naa)\\.[^,/\\s]+)(?:,(\\d|\\d\\d|1\\d\\d))?");
 
-
     @Parameters(
             arity = "0..1",
             paramLabel = "GROUP/VOLUME",
@@ -62,8 +61,8 @@ final class CdpCreate extends Verb {
             names = "--size",
             paramLabel = "SIZE",
             description = "The size, at least 16M: a number of bytes, or a number with K, M, G, T or P, such as 500G or"
- + " 1.5T. Units are powers of 1024, so G, GB and GiB are the same. A fractional size is rounded down"
- + " to a whole MiB.")
+                    + " 1.5T. Units are powers of 1024, so G, GB and GiB are the same. A fractional size is rounded down"
+                    + " to a whole MiB.")
     @Nullable
     String size;
 
@@ -78,15 +77,15 @@ final class CdpCreate extends Verb {
             paramLabel = "sync|async",
             description =
                     "The replication mode. With sync (default), a flush is acknowledged when it is durable on both"
- + " replicas. With async, it is acknowledged when it is durable on the primary: a failover can lose"
- + " data and requires --accept-loss, and the replica is not crash-consistent.")
+                            + " replicas. With async, it is acknowledged when it is durable on the primary: a failover can lose"
+                            + " data and requires --accept-loss, and the replica is not crash-consistent.")
     String mode = "sync";
 
     @Option(
             names = "--on-link-loss",
             paramLabel = "solo|block",
             description = "What to do when the replication link fails. With solo (default), the primary continues"
- + " standalone and records when the replica fell behind. With block, writes wait.")
+                    + " standalone and records when the replica fell behind. With block, writes wait.")
     String onLinkLoss = "solo";
 
     @Option(
@@ -100,26 +99,24 @@ final class CdpCreate extends Verb {
             names = "--wipe",
             description =
                     "Erase existing data on the backing devices or files. Without this option, a backing that is not"
- + " empty is refused, even with -y.")
+                            + " empty is refused, even with -y.")
     boolean wipe;
 
     @Option(
             names = "--drbd",
             paramLabel = "RESOURCE",
-            description =
-                    "Use an existing DRBD resource that is configured on both members. An existing file system is"
- + " kept. The whole resource is used unless --size is given. RESOURCE can be a quoted shell pattern"
- + " with * and ?.")
+            description = "Use an existing DRBD resource that is configured on both members. An existing file system is"
+                    + " kept. The whole resource is used unless --size is given. RESOURCE can be a quoted shell pattern"
+                    + " with * and ?.")
     @Nullable
     String drbd;
 
     @Option(
             names = "--shared",
             paramLabel = "DEVICE",
-            description =
-                    "Use a shared disk, such as a SAN LUN, that has this path on every member. The disk is not"
- + " mirrored, and its data is kept. With SCSI-3 persistent reservations, only the active appliance"
- + " can write to it. Without them, a failover requires a fence device or --override.")
+            description = "Use a shared disk, such as a SAN LUN, that has this path on every member. The disk is not"
+                    + " mirrored, and its data is kept. With SCSI-3 persistent reservations, only the active appliance"
+                    + " can write to it. Without them, a failover requires a fence device or --override.")
     @Nullable
     String shared;
 
@@ -128,19 +125,18 @@ final class CdpCreate extends Verb {
             paramLabel = "PORTAL,TARGET[,LUN]",
             description =
                     "Use a LUN of an iSCSI target (default: LUN 0) as a shared disk; see --shared. An appliance logs"
- + " in with open-iscsi to serve or check the volume, and logs out afterwards.")
+                            + " in with open-iscsi to serve or check the volume, and logs out afterwards.")
     @Nullable
     String iscsi;
 
     @Option(
             names = "--btrfs",
             paramLabel = "PATH",
-            description =
-                    "Use a subvolume of a btrfs file system that is mounted at the same path on every member. The"
- + " subvolume is created unless it exists on the active appliance. It shares the file system's"
- + " space, so --size is not allowed. PATH can be a quoted pattern. Changes are replicated as"
- + " snapshots, by default every 30 s: a failover loses all writes since the last snapshot and"
- + " requires --accept-loss.")
+            description = "Use a subvolume of a btrfs file system that is mounted at the same path on every member. The"
+                    + " subvolume is created unless it exists on the active appliance. It shares the file system's"
+                    + " space, so --size is not allowed. PATH can be a quoted pattern. Changes are replicated as"
+                    + " snapshots, by default every 30 s: a failover loses all writes since the last snapshot and"
+                    + " requires --accept-loss.")
     @Nullable
     String btrfs;
 
@@ -149,8 +145,8 @@ final class CdpCreate extends Verb {
             paramLabel = "DATASET",
             description =
                     "Use a new dataset in a ZFS pool that has the same name on every member. As with --btrfs, changes"
- + " are replicated as snapshots: a failover loses all writes since the last snapshot and requires"
- + " --accept-loss.")
+                            + " are replicated as snapshots: a failover loses all writes since the last snapshot and requires"
+                            + " --accept-loss.")
     @Nullable
     String zfs;
 
@@ -163,7 +159,8 @@ final class CdpCreate extends Verb {
             return all(known(Names.name("group", name)));
         }
         if (dryRun) {
-            throw new Session.Usage("--dry-run requires a pattern, for example: sfo cdp create g1 --drbd 'web-*' --dry-run");
+            throw new Session.Usage(
+                    "--dry-run requires a pattern, for example: sfo cdp create g1 --drbd 'web-*' --dry-run");
         }
         String full = name != null ? name : askedName();
         int slash = full.indexOf('/');
@@ -181,7 +178,9 @@ final class CdpCreate extends Verb {
         backing.forEach((member, path) -> {
             if (!group.members().contains(member) || !path.startsWith("/")) {
                 throw new Invalid(
-                        "backing", member + "=" + path, "MEMBER=/absolute/path, where MEMBER is " + oneOf(group.members()));
+                        "backing",
+                        member + "=" + path,
+                        "MEMBER=/absolute/path, where MEMBER is " + oneOf(group.members()));
             }
         });
         if (drbd != null) {
@@ -221,7 +220,7 @@ final class CdpCreate extends Verb {
                     btrfs,
                     "(/[^/]+){2,}",
                     "the path of a new subvolume, such as /srv/pool/home, where /srv/pool is a btrfs file system on"
- + " every member");
+                            + " every member");
         }
         if (zfs != null) {
             bySnapshots(
@@ -231,7 +230,7 @@ final class CdpCreate extends Verb {
                     zfs,
                     "(?=.{1,180}$)[A-Za-z][A-Za-z0-9_.:-]*(/(?!\\.{1,2}(/|$))[A-Za-z0-9_.:-]+)+",
                     "the name of a new dataset, such as tank/home, where tank is a ZFS pool on every member (letters,"
- + " digits and _ . : - in each part, at most 180 characters in total)");
+                            + " digits and _ . : - in each part, at most 180 characters in total)");
         }
         Requests.NewVolumes request = new Requests.NewVolumes(
                 group.name(), List.of(volume(group, volume, bytes, backing)), Optional.empty(), wipe);
@@ -276,8 +275,7 @@ final class CdpCreate extends Verb {
     private Answer all(GroupDefinition group) {
         String pattern = drbd != null ? Volume.DRBD + drbd : Volume.SUBVOLUME + btrfs;
         if (!DiscoveryRules.isPattern(pattern)) {
-            throw new Invalid(
-                    "volume", group.name(), "GROUP/VOLUME, such as g1/tank, or a quoted pattern with * or ?");
+            throw new Invalid("volume", group.name(), "GROUP/VOLUME, such as g1/tank, or a quoted pattern with * or ?");
         }
         if (size != null
                 || isOfOurMirror()
@@ -307,7 +305,8 @@ final class CdpCreate extends Verb {
         String count = volumes.size() == 1 ? "1 volume" : volumes.size() + " volumes";
         Views.DiscoveryView view = new Views.DiscoveryView(taken.more(), List.of());
         if (dryRun) {
-            return Answer.done(count + " would be created. No changes were made.", view).besides(taken.skipped());
+            return Answer.done(count + " would be created. No changes were made.", view)
+                    .besides(taken.skipped());
         }
         return follow(
                         "creation of " + count,
@@ -329,7 +328,8 @@ final class CdpCreate extends Verb {
     private void bySnapshots(
             GroupDefinition group, String type, String kind, String what, String form, String expected) {
         if (size != null) {
-            throw new Invalid("--size", size, "no --size with --" + type + ", because the volume shares the space of its pool");
+            throw new Invalid(
+                    "--size", size, "no --size with --" + type + ", because the volume shares the space of its pool");
         }
         below(group, "--" + type, kind, what, form, expected);
         fs = type;
@@ -346,8 +346,8 @@ final class CdpCreate extends Verb {
                     option,
                     what,
                     "no conflicting option: --backing, --wipe, --mode and --on-link-loss apply only to the built-in"
- + " mirror; --drbd, --shared, --iscsi, --btrfs and --zfs exclude each other; --btrfs excludes --fs"
- + " zfs");
+                            + " mirror; --drbd, --shared, --iscsi, --btrfs and --zfs exclude each other; --btrfs excludes --fs"
+                            + " zfs");
         }
         group.members().forEach(member -> backing.put(member, kind + what));
     }

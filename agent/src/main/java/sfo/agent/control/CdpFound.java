@@ -41,7 +41,10 @@ final class CdpFound extends LookVerbs.Look {
                         : new GroupDefinition("GROUP", 0, self, List.of(self), List.of(), List.of(), List.of());
         DiscoveryView view = look(this, status, chosen);
         return Answer.done(
-                view.found().isEmpty() && view.unknown().isEmpty() ? "No storage was found that can be added to a group." : "", view);
+                view.found().isEmpty() && view.unknown().isEmpty()
+                        ? "No storage was found that can be added to a group."
+                        : "",
+                view);
     }
 
     /** What this appliance has, and how it stands to a group. */

@@ -66,7 +66,8 @@ final class CdpVerbs extends Menu {
         final Answer act(Requests.VolumeVerb verb, String question) {
             Found found = found();
             if (!question.isEmpty()
-                    && !session().confirmed(question.replace("VOLUME", found.group().name() + "/" + found.volume()), yes)) {
+                    && !session()
+                            .confirmed(question.replace("VOLUME", found.group().name() + "/" + found.volume()), yes)) {
                 return Session.unchanged();
             }
             return session().await(operations().volume(verb, found.group().name(), found.volume(), operator()));
@@ -130,12 +131,14 @@ final class CdpVerbs extends Menu {
 
     @Command(
             name = "disable",
-            description = "Pause replication of a volume. The volume stays in service, but its replica becomes out of date.",
+            description =
+                    "Pause replication of a volume. The volume stays in service, but its replica becomes out of date.",
             footer = {"", "Example: sfo cdp disable tank"})
     static final class Disable extends OnVolume {
         @Override
         Answer run() {
-            return act(Requests.VolumeVerb.DISABLE, "Pause replication of VOLUME? Its replica will become out of date.");
+            return act(
+                    Requests.VolumeVerb.DISABLE, "Pause replication of VOLUME? Its replica will become out of date.");
         }
     }
 
@@ -143,7 +146,7 @@ final class CdpVerbs extends Menu {
             name = "resync",
             description =
                     "Compare a volume with its replica by checksum and copy the differences (DRBD copies everything)."
- + " Failover is unavailable until the resync finishes.",
+                            + " Failover is unavailable until the resync finishes.",
             footer = {"", "Example: sfo cdp resync tank"})
     static final class Resync extends OnVolume {
         @Override
@@ -157,13 +160,15 @@ final class CdpVerbs extends Menu {
             description = {
                 "Remove a volume from its group on every member.",
                 "Warning: backing files that the agent created are deleted with all their data. Devices that you"
- + " supplied and subvolumes that existed before are left unchanged."
+                        + " supplied and subvolumes that existed before are left unchanged."
             },
             footer = {"", "Example: sfo cdp destroy g1/tank"})
     static final class Destroy extends OnVolume {
         @Override
         Answer run() {
-            return act(Requests.VolumeVerb.DESTROY, "Destroy volume VOLUME? Backing files created by the agent will be deleted with all their data.");
+            return act(
+                    Requests.VolumeVerb.DESTROY,
+                    "Destroy volume VOLUME? Backing files created by the agent will be deleted with all their data.");
         }
     }
 }

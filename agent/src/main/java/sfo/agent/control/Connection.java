@@ -167,7 +167,9 @@ final class Connection {
             close();
         } catch (RuntimeException | Error e) {
             LOG.error("control socket: {} failed", sent.texts(Frame.ARGV), e);
-            put(new Frame().with(Frame.ERR, "sfo: internal error in the agent: " + e + "; see the agent's log\n"), true);
+            put(
+                    new Frame().with(Frame.ERR, "sfo: internal error in the agent: " + e + "; see the agent's log\n"),
+                    true);
             end(ExitCode.NEEDS_ATTENTION.code());
         } finally {
             synchronized (this) {
@@ -269,10 +271,14 @@ final class Connection {
             stalled = !waiting.isEmpty() && now - progress > limits.stall().toNanos();
         }
         if (stalled) {
-            LOG.warn("control socket: disconnecting user {}, whose client has not read any output for {}", user, limits.stall());
+            LOG.warn(
+                    "control socket: disconnecting user {}, whose client has not read any output for {}",
+                    user,
+                    limits.stall());
             close();
         } else if (silent) {
-            refuse("no complete request received within " + Render.millis(limits.request().toMillis()));
+            refuse("no complete request received within "
+                    + Render.millis(limits.request().toMillis()));
         }
     }
 

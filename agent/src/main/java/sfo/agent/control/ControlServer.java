@@ -142,7 +142,8 @@ public final class ControlServer implements AutoCloseable {
         }
         if (!Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
                 .isOther()) {
-            throw new IOException("control socket " + path + ": the path exists and is not a socket; move the file away or set sfo.socket to another path");
+            throw new IOException("control socket " + path
+                    + ": the path exists and is not a socket; move the file away or set sfo.socket to another path");
         }
         try (SocketChannel other = SocketChannel.open(UnixDomainSocketAddress.of(path))) {
             throw new IOException("control socket " + path + ": another agent is already listening (" + other
@@ -199,7 +200,9 @@ public final class ControlServer implements AutoCloseable {
                 refuse(
                         channel,
                         ExitCode.REFUSED,
-                        "user " + peer.getName() + " is not allowed to use the control socket; run the command as root or " + self.getName());
+                        "user " + peer.getName()
+                                + " is not allowed to use the control socket; run the command as root or "
+                                + self.getName());
                 return;
             }
             int uid = peer.equals(self) ? selfUid : 0;

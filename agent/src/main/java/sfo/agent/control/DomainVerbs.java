@@ -21,9 +21,9 @@ final class DomainVerbs extends Menu {
             name = "join",
             description = {
                 "Join an Active Directory domain under the group's name.",
-"Run this command once, on the active appliance. It applies to all members.",
+                "Run this command once, on the active appliance. It applies to all members.",
                 "The machine account is stored on the group's first volume and fails over with it. SMB clients"
- + " have to reconnect."
+                        + " have to reconnect."
             },
             footer = {"", "Example:", "  sfo domain join g1 corp.example.com --dns 10.77.0.2 --password /root/admin"})
     static final class Join extends Verb {
@@ -36,7 +36,8 @@ final class DomainVerbs extends Menu {
         @Option(
                 names = "--dns",
                 paramLabel = "ADDRESS",
-                description = "A DNS server of the domain that is reachable from the failover address. Can be given up to three times.")
+                description =
+                        "A DNS server of the domain that is reachable from the failover address. Can be given up to three times.")
         List<String> nameServers = new ArrayList<>();
 
         @Option(
@@ -46,14 +47,18 @@ final class DomainVerbs extends Menu {
         @Nullable
         String workgroup;
 
-        @Option(names = "--user", paramLabel = "NAME", description = "A domain user who is allowed to join machines. Default: Administrator.")
+        @Option(
+                names = "--user",
+                paramLabel = "NAME",
+                description = "A domain user who is allowed to join machines. Default: Administrator.")
         String user = "Administrator";
 
         @Option(
                 names = "--password",
                 paramLabel = "FILE",
-                description = "The absolute path of a file with mode 0600 that contains the user's password on one line. The"
- + " password is used once and is not stored.")
+                description =
+                        "The absolute path of a file with mode 0600 that contains the user's password on one line. The"
+                                + " password is used once and is not stored.")
         String password = "";
 
         @Override
@@ -82,7 +87,8 @@ final class DomainVerbs extends Menu {
         @Override
         Answer run() {
             known(group);
-            if (!session().confirmed("Remove group " + group + " from its domain? Domain users will lose access.", yes)) {
+            if (!session()
+                    .confirmed("Remove group " + group + " from its domain? Domain users will lose access.", yes)) {
                 return Session.unchanged();
             }
             return session().await(operations().leaveDomain(group, operator()));

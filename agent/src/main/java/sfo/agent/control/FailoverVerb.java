@@ -63,15 +63,17 @@ final class FailoverVerb extends FailoverVerbs.OnGroup {
     @Option(
             names = "--override",
             paramLabel = "TEXT",
-            description = "Proceed without proof that the appliance is down, even from its fence device, or without a majority."
-                    + " TEXT is recorded and shown until you run sfo resolve."
-                    + " If the appliance is still running, this can cause split brain.")
+            description =
+                    "Proceed without proof that the appliance is down, even from its fence device, or without a majority."
+                            + " TEXT is recorded and shown until you run sfo resolve."
+                            + " If the appliance is still running, this can cause split brain.")
     @Nullable
     String override;
 
     @Option(
             names = "--fence",
-            description = "Fence the appliance even if it still responds. Refused unless the fence device confirms power-off.")
+            description =
+                    "Fence the appliance even if it still responds. Refused unless the fence device confirms power-off.")
     boolean fence;
 
     @Option(names = "--accept-loss", description = "Proceed even if a replica is or may be out of date.")
@@ -98,7 +100,7 @@ final class FailoverVerb extends FailoverVerbs.OnGroup {
             throw new Invalid("--plan", plan, "the twelve hex digits that \"sfo plan\" shows");
         }
         if (from != null) {
-            Names.name("appliance", from);
+            Names.appliance("appliance", from);
         }
         if (!all) {
             return one(group(group));
@@ -193,12 +195,14 @@ final class FailoverVerb extends FailoverVerbs.OnGroup {
         List<sfo.protocol.model.Reason> others = check.reasons().stream()
                 .filter(reason -> !answer.reasons().contains(reason))
                 .toList();
-        return answer.with(new Views.CheckView(check.group(), check.ready(), check.lossless(), others, check.dossier()));
+        return answer.with(
+                new Views.CheckView(check.group(), check.ready(), check.lossless(), others, check.dossier()));
     }
 
     private Mac given(String name, String typed) {
         if (typed.equals("none")) {
-            throw new Invalid("MAC", typed, "a MAC or auto; to use no failover MAC, run: sfo group set " + name + " -m none");
+            throw new Invalid(
+                    "MAC", typed, "a MAC or auto; to use no failover MAC, run: sfo group set " + name + " -m none");
         }
         if (typed.isEmpty() && !session().console.canAsk()) {
             throw new Session.Usage("-m requires a value: expected a MAC or auto");

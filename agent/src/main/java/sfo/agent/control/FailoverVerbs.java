@@ -92,6 +92,7 @@ final class FailoverVerbs {
 
     @Command(
             name = "undo",
+            aliases = "failback",
             description = {
                 "Fail a group back to the appliance it was taken over from. Run this on the appliance that took over.",
                 "The other appliance must be a standby again, with an up-to-date replica. If the undo fails, this"
@@ -101,7 +102,8 @@ final class FailoverVerbs {
     static final class Undo extends OnGroup {
         @Option(
                 names = "--accept-loss",
-                description = "Proceed even if the other appliance has writes that were never replicated. They are kept as a split-brain copy.")
+                description =
+                        "Proceed even if the other appliance has writes that were never replicated. They are kept as a split-brain copy.")
         boolean acceptLoss;
 
         @Option(names = "--dry-run", description = "Run the checks and show the plan without making changes.")

@@ -9,7 +9,8 @@ import sfo.protocol.model.Reason;
 /** Renders reasons and their remedies, either as part of a report or as the evidence of an error. */
 final class Findings {
     /** A remedy can contain any shell command, so it is broken only between clauses, and never inside quotes. */
-    private static final Pattern CLAUSE = Pattern.compile("(?<=[;,:])(?<!run:) (?!run:)(?=[^\"]*(?:\"[^\"]*\"[^\"]*)*$)");
+    private static final Pattern CLAUSE =
+            Pattern.compile("(?<=[;,:])(?<!run:) (?!run:)(?=[^\"]*(?:\"[^\"]*\"[^\"]*)*$)");
 
     private static final String HINT = "hint: ";
     private static final String MARGIN = " ".repeat(8);

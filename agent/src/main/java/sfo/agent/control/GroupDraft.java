@@ -57,7 +57,8 @@ record GroupDraft(
         }
         terms.witnesses().stream()
                 .filter(members::contains)
-                .forEach(w -> broken.add("witness \"" + w + "\": expected an appliance that is not a member of the group"));
+                .forEach(w ->
+                        broken.add("witness \"" + w + "\": expected an appliance that is not a member of the group"));
         Set<InetAddress> addresses = new LinkedHashSet<>();
         Set<Mac> macs = new LinkedHashSet<>();
         Set<String> devices = new LinkedHashSet<>();
@@ -69,11 +70,12 @@ record GroupDraft(
             slot.mac()
                     .mac()
                     .filter(m -> !macs.add(m))
-                    .ifPresent(
-                            m -> broken.add("MAC \"" + m + "\": expected a different MAC address for each failover interface"));
+                    .ifPresent(m -> broken.add(
+                            "MAC \"" + m + "\": expected a different MAC address for each failover interface"));
             slot.nics().forEach((member, nic) -> {
                 if (!devices.add(member + "=" + nic.device()) && nic.use() == Nic.Use.SPARE) {
-                    broken.add("NIC \"" + member + "=" + nic.device() + "\": a spare NIC can carry only one failover interface");
+                    broken.add("NIC \"" + member + "=" + nic.device()
+                            + "\": a spare NIC can carry only one failover interface");
                 }
             });
         }
@@ -93,8 +95,8 @@ record GroupDraft(
         slot.addresses().forEach(address -> {
             check(broken, () -> address(address));
             owner(address.address())
-                    .ifPresent(owner ->
-                            broken.add("address \"" + address + "\": expected an unused address, but it is used by " + owner));
+                    .ifPresent(owner -> broken.add(
+                            "address \"" + address + "\": expected an unused address, but it is used by " + owner));
         });
         for (boolean v6 : new boolean[] {false, true}) {
             List<String> family = slot.gateways().stream()
@@ -103,7 +105,8 @@ record GroupDraft(
                     .toList();
             if (family.size() > 1) {
                 broken.add("gateways \"" + String.join(" ", family) + "\" of " + slot.slot()
-                        + ": expected at most one IPv4 and one IPv6 gateway; add other routes with " + option(slot, "route"));
+                        + ": expected at most one IPv4 and one IPv6 gateway; add other routes with "
+                        + option(slot, "route"));
             }
         }
         slot.gateways().forEach(gateway -> check(broken, () -> gateway(gateway, slot.addresses())));
@@ -158,7 +161,8 @@ record GroupDraft(
                 .forEach(m -> notes.add("note: " + m + " is not responding, so its NICs were not checked"));
         for (FailoverInterface slot : interfaces) {
             if (slot.gateways().isEmpty()) {
-                notes.add("note: " + slot.slot() + " has no gateway, so its connectivity cannot be verified when it comes up");
+                notes.add("note: " + slot.slot()
+                        + " has no gateway, so its connectivity cannot be verified when it comes up");
             }
         }
         return notes;
@@ -183,7 +187,9 @@ record GroupDraft(
             Names.appliance("witness", witness);
             if (!known.contains(witness)) {
                 throw new Invalid(
-                        "witness", witness, "one of " + String.join(", ", known) + " that is not a member of the group");
+                        "witness",
+                        witness,
+                        "one of " + String.join(", ", known) + " that is not a member of the group");
             }
         }
         return witnesses.stream().distinct().sorted().toList();
@@ -191,7 +197,8 @@ record GroupDraft(
 
     Nic nic(String member, Nic nic) {
         if (!members.contains(member)) {
-            throw new Invalid("NIC", member + "=" + nic.device(), "a NIC of a member, one of " + String.join(", ", members));
+            throw new Invalid(
+                    "NIC", member + "=" + nic.device(), "a NIC of a member, one of " + String.join(", ", members));
         }
         Optional<Views.SurveyView> survey =
                 surveys.stream().filter(s -> s.appliance().equals(member)).findFirst();
@@ -215,7 +222,8 @@ record GroupDraft(
             throw new Invalid(
                     "NIC",
                     member + "=" + nic.device() + ",spare",
-                    "an unused device (current use: " + found.use() + "); omit \",spare\" to share the device with the host");
+                    "an unused device (current use: " + found.use()
+                            + "); omit \",spare\" to share the device with the host");
         }
         return nic;
     }

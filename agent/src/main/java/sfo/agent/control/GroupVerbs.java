@@ -22,7 +22,8 @@ import sfo.protocol.model.MacChoice;
 
 @Command(
         name = "group",
-        description = "Manage groups: sets of appliances that can take over the same failover interfaces, volumes and shares.",
+        description =
+                "Manage groups: sets of appliances that can take over the same failover interfaces, volumes and shares.",
         subcommands = {
             GroupVerbs.Create.class,
             GroupVerbs.Show.class,
@@ -43,8 +44,8 @@ final class GroupVerbs extends Menu {
             footer = {
                 "",
                 "Specify a NIC as APPLIANCE=DEVICE. The agent creates a macvlan on the device, and the host can"
- + " still use it. With \",spare\", the device itself moves into the group's network namespace and"
- + " must not be used for anything else.",
+                        + " still use it. With \",spare\", the device itself moves into the group's network namespace and"
+                        + " must not be used for anything else.",
                 "",
                 "Examples:",
                 "  sfo group create",
@@ -54,7 +55,10 @@ final class GroupVerbs extends Menu {
                 "      --fo1-nic a=eth3 --fo1-nic b=eth3 --fo1-address 10.78.0.100/24"
             })
     static final class Create extends Verb {
-        @Parameters(arity = "0..1", paramLabel = "NAME", description = "The group's name: up to 32 of the characters a-z, 0-9, - and _.")
+        @Parameters(
+                arity = "0..1",
+                paramLabel = "NAME",
+                description = "The group's name: up to 32 of the characters a-z, 0-9, - and _.")
         @Nullable
         String name;
 
@@ -112,8 +116,8 @@ final class GroupVerbs extends Menu {
             description = {
                 "Change a group's MAC address, lease, witnesses or kernel servers, or remove a volume pattern.",
                 "On a running group, clients can reach a new MAC address as soon as it is announced. After a"
- + " lease or witness change, both the old and the new quorum settings apply until a majority of the"
- + " voters has the new ones."
+                        + " lease or witness change, both the old and the new quorum settings apply until a majority of the"
+                        + " voters has the new ones."
             },
             footer = {
                 "",
@@ -138,11 +142,14 @@ final class GroupVerbs extends Menu {
                 fallbackValue = "",
                 description =
                         "Set the failover MAC address. With auto, it is derived from the group's name and members. With"
- + " none, each member uses its own.")
+                                + " none, each member uses its own.")
         @Nullable
         String mac;
 
-        @Option(names = "--slot", paramLabel = "fo0|fo1", description = "The failover interface that --mac applies to. Default: fo0.")
+        @Option(
+                names = "--slot",
+                paramLabel = "fo0|fo1",
+                description = "The failover interface that --mac applies to. Default: fo0.")
         String slot = "fo0";
 
         @Option(
@@ -158,10 +165,7 @@ final class GroupVerbs extends Menu {
                 description = "Add a witness, which votes but never serves the group. Can be repeated.")
         List<String> more = new ArrayList<>();
 
-        @Option(
-                names = "--no-witness",
-                paramLabel = "APPLIANCE",
-                description = "Remove a witness. Can be repeated.")
+        @Option(names = "--no-witness", paramLabel = "APPLIANCE", description = "Remove a witness. Can be repeated.")
         List<String> fewer = new ArrayList<>();
 
         @Option(
@@ -169,22 +173,24 @@ final class GroupVerbs extends Menu {
                 paramLabel = "nfs|iscsi",
                 description =
                         "Use the kernel server (nfsd or LIO) instead of NFS-Ganesha or tgt. The group must not have any"
- + " share or target of that protocol yet.")
+                                + " share or target of that protocol yet.")
         @Nullable
         String kernel;
 
         @Option(
                 names = "--no-kernel",
                 paramLabel = "nfs|iscsi",
-                description = "Use NFS-Ganesha or tgt instead of the kernel server. The group must not have any share or target"
- + " of that protocol.")
+                description =
+                        "Use NFS-Ganesha or tgt instead of the kernel server. The group must not have any share or target"
+                                + " of that protocol.")
         @Nullable
         String noKernel;
 
         @Option(
                 names = "--no-pattern",
                 paramLabel = "PATTERN",
-                description = "Remove a volume pattern stored by the cdp create command. Volumes that it added stay in the group.")
+                description =
+                        "Remove a volume pattern stored by the cdp create command. Volumes that it added stay in the group.")
         @Nullable
         String pattern;
 
@@ -212,7 +218,8 @@ final class GroupVerbs extends Menu {
                 return changeMac(group);
             }
             if (mac != null) {
-                throw new Session.Usage("-m cannot be combined with --lease, --witness or --no-witness; make one change at a time");
+                throw new Session.Usage(
+                        "-m cannot be combined with --lease, --witness or --no-witness; make one change at a time");
             }
             return changeTerms(group);
         }
@@ -283,7 +290,7 @@ final class GroupVerbs extends Menu {
             description = {
                 "Stop a group and remove its definition from every member.",
                 "Warning: backing files that the agent created for volumes are deleted with all their data."
- + " Volumes on devices keep their data."
+                        + " Volumes on devices keep their data."
             },
             footer = {"", "Example: sfo group destroy g1"})
     static final class Destroy extends Verb {
@@ -294,8 +301,10 @@ final class GroupVerbs extends Menu {
         @Override
         Answer run() {
             GroupDefinition group = known(group(name));
-            String question = "Destroy group " + group.name() + " (volumes: " + group.volumes().size()
-                    + ", shares: " + group.shares().size() + ", iSCSI targets: " + group.targets().size()
+            String question = "Destroy group " + group.name() + " (volumes: "
+                    + group.volumes().size()
+                    + ", shares: " + group.shares().size() + ", iSCSI targets: "
+                    + group.targets().size()
                     + ", auto-services: " + group.services().size()
                     + ")? Backing files created by the agent will be deleted with all their data.";
             if (!session().confirmed(question, yes)) {

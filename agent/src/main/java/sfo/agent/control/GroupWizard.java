@@ -107,8 +107,8 @@ final class GroupWizard {
             missing.add("--fo1-nic and --fo1-address");
         }
         if (!canAsk && !missing.isEmpty()) {
-            throw new Session.Usage(
-                    "missing arguments: " + String.join(", ", missing) + ". Add them, or run the command on a terminal to be prompted");
+            throw new Session.Usage("missing arguments: " + String.join(", ", missing)
+                    + ". Add them, or run the command on a terminal to be prompted");
         }
     }
 

@@ -24,7 +24,10 @@ final class HelpCommand implements Runnable {
     @Spec
     CommandSpec spec = CommandSpec.create();
 
-    @Parameters(paramLabel = "COMMAND", arity = "0..*", description = "The command to describe. Default: list all commands.")
+    @Parameters(
+            paramLabel = "COMMAND",
+            arity = "0..*",
+            description = "The command to describe. Default: list all commands.")
     List<String> names = new ArrayList<>();
 
     @Override

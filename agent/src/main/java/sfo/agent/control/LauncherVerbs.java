@@ -14,7 +14,8 @@ final class LauncherVerbs {
         @Override
         Answer run() {
             return Answer.of(
-                    ExitCode.USAGE, "This command cannot run through the control socket. Run it directly with the bin/sfo launcher.");
+                    ExitCode.USAGE,
+                    "This command cannot run through the control socket. Run it directly with the bin/sfo launcher.");
         }
     }
 
@@ -23,7 +24,7 @@ final class LauncherVerbs {
             description = {
                 "Run this appliance's agent in the foreground.",
                 "Stopping the agent does not interrupt service to clients. After a restart, the agent resumes"
- + " unfinished operations."
+                        + " unfinished operations."
             },
             footer = {
                 "",
@@ -39,19 +40,21 @@ final class LauncherVerbs {
 
         @Option(
                 names = "--witness",
-                description = "Run as a witness, which only votes and does not need root. The settings file must also contain"
- + " witness = true.")
+                description =
+                        "Run as a witness, which only votes and does not need root. The settings file must also contain"
+                                + " witness = true.")
         boolean witness;
     }
 
     @Command(
             name = "keys",
-            description = "Create the certificate authority, keys and certificates that agents use to authenticate each other.",
+            description =
+                    "Create the certificate authority, keys and certificates that agents use to authenticate each other.",
             footer = {
                 "",
                 "Example: sfo agent keys --out DIR a b",
                 "Copy each appliance's key and certificate, and ca.crt, to that appliance. Keep ca.key off the"
- + " appliances."
+                        + " appliances."
             })
     static final class Keys extends Launched {
         @Option(names = "--out", paramLabel = "DIR", description = "Write the files to this directory.")

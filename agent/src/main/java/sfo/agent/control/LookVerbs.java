@@ -142,13 +142,15 @@ final class LookVerbs {
         String render(Object body) {
             List<Views.MemberView> members =
                     ((List<?>) body).stream().map(Views.MemberView.class::cast).toList();
-            return Tables.members(members, verbose, session().now(), session().console.width());
+            return Tables.members(
+                    members, verbose, session().now(), session().console.width());
         }
     }
 
     @Command(
             name = "history",
-            description = "List past operations, newest first, with user, reason and outcome. -v adds steps and evidence.",
+            description =
+                    "List past operations, newest first, with user, reason and outcome. -v adds steps and evidence.",
             footer = {"", "Examples:", "  sfo history", "  sfo history g1 -v"})
     static final class History extends Look {
         @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Show only this group.")
@@ -191,7 +193,10 @@ final class LookVerbs {
         }
     }
 
-    @Command(name = "plugin", description = "Inspect the plugins that manage each kind of resource.", subcommands = PluginList.class)
+    @Command(
+            name = "plugin",
+            description = "Inspect the plugins that manage each kind of resource.",
+            subcommands = PluginList.class)
     static final class Plugin extends Menu {}
 
     @Command(

@@ -24,12 +24,16 @@ final class MembersVerbs {
         @Option(
                 names = "--nic",
                 paramLabel = "DEVICE[,spare]",
-                description = "The network device for the failover interface on the new member. Default: the device used by the"
- + " replaced member, or by the home appliance.")
+                description =
+                        "The network device for the failover interface on the new member. Default: the device used by the"
+                                + " replaced member, or by the home appliance.")
         @Nullable
         String nic;
 
-        @Option(names = "--fo1-nic", paramLabel = "DEVICE[,spare]", description = "The network device for the second failover interface, in the same form as --nic.")
+        @Option(
+                names = "--fo1-nic",
+                paramLabel = "DEVICE[,spare]",
+                description = "The network device for the second failover interface, in the same form as --nic.")
         @Nullable
         String nic1;
 
@@ -52,8 +56,9 @@ final class MembersVerbs {
         @Option(
                 names = "--override",
                 paramLabel = "REASON",
-                description = "Proceed even if a majority of the current members cannot be reached. Use this only if they are"
- + " permanently gone. REASON is recorded and shown until it is acknowledged with: sfo resolve")
+                description =
+                        "Proceed even if a majority of the current members cannot be reached. Use this only if they are"
+                                + " permanently gone. REASON is recorded and shown until it is acknowledged with: sfo resolve")
         @Nullable
         String override;
 
@@ -89,7 +94,7 @@ final class MembersVerbs {
             name = "add",
             description = {
                 "Add an appliance that can take over the group.",
-"Run this command on the active appliance. Clients are not affected.",
+                "Run this command on the active appliance. Clients are not affected.",
                 "A group with mirrored volumes is limited to two members, because each mirror has two replicas."
             },
             footer = {"", "Example: sfo group add g1 c --nic eth0"})
@@ -115,7 +120,7 @@ final class MembersVerbs {
             name = "remove",
             description = {
                 "Remove an appliance from a group.",
-"Run this command on the active appliance, which cannot itself be removed.",
+                "Run this command on the active appliance, which cannot itself be removed.",
                 "A majority of the former members and a majority of the remaining members must acknowledge the change."
             },
             footer = {"", "Example: sfo group remove g1 c"})
@@ -138,12 +143,12 @@ final class MembersVerbs {
             name = "replace",
             description = {
                 "Replace a member with another appliance.",
-"Run this command on the active appliance. Clients are not affected. If OLD is the home"
- + " appliance, NEW becomes the home.",
+                "Run this command on the active appliance. Clients are not affected. If OLD is the home"
+                        + " appliance, NEW becomes the home.",
                 "Mirrored volumes are copied to NEW. Failover is unavailable until its replicas are up to date."
- + " The data on OLD is not erased.",
+                        + " The data on OLD is not erased.",
                 "Give the same name twice to rebuild the missing replicas of a standby that was reinstalled or"
- + " has a new disk, or to change its NIC."
+                        + " has a new disk, or to change its NIC."
             },
             footer = {
                 "",
@@ -169,7 +174,9 @@ final class MembersVerbs {
                         "The backing device or file for a volume's replica on NEW. Default: a file that the agent creates.")
         List<String> backing = new ArrayList<>();
 
-        @Option(names = "--wipe", description = "Erase existing data on the new backing devices or files. Intact replicas are kept.")
+        @Option(
+                names = "--wipe",
+                description = "Erase existing data on the new backing devices or files. Intact replicas are kept.")
         boolean wipe;
 
         @Override

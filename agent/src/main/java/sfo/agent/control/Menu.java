@@ -21,6 +21,12 @@ abstract class Menu implements Runnable {
         CommandLine line = spec.commandLine();
         throw new CommandLine.ParameterException(
                 line,
-                "missing command: expected one of " + String.join(", ", line.getSubcommands().values().stream().map(CommandLine::getCommandName).distinct().toList()));
+                "missing command: expected one of "
+                        + String.join(
+                                ", ",
+                                line.getSubcommands().values().stream()
+                                        .map(CommandLine::getCommandName)
+                                        .distinct()
+                                        .toList()));
     }
 }

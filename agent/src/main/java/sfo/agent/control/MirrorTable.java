@@ -11,7 +11,8 @@ import sfo.protocol.model.Volume;
 /** Renders volumes and the state of their replicas. */
 final class MirrorTable {
     /** The address and name of a mirror's export, which contains the claim and the link. */
-    private static final Pattern EXPORT = Pattern.compile("(\\S+:\\d+ )?[^\\s/]+/[^\\s/]+/\\d+-[^\\s/]+/[^\\s/]+/[^\\s;,:]+");
+    private static final Pattern EXPORT =
+            Pattern.compile("(\\S+:\\d+ )?[^\\s/]+/[^\\s/]+/\\d+-[^\\s/]+/[^\\s/]+/[^\\s;,:]+");
 
     /** A volume with the known states of its replicas. */
     record Row(String group, Volume volume, List<MirrorState> states) {
@@ -102,7 +103,10 @@ final class MirrorTable {
     static String detail(MirrorState state, boolean verbose) {
         String detail = verbose
                 ? state.detail()
-                : EXPORT.matcher(state.detail()).replaceAll("").replaceFirst("^[;,: ]+", "").strip();
+                : EXPORT.matcher(state.detail())
+                        .replaceAll("")
+                        .replaceFirst("^[;,: ]+", "")
+                        .strip();
         return detail.isEmpty() ? "" : " (" + detail + ")";
     }
 

@@ -78,7 +78,9 @@ final class Render {
     }
 
     private static String holder(Views.GroupView group) {
-        return group.claim().isNone() ? "none" : group.claim().appliance() + (group.servedHere() ? " (this appliance)" : "");
+        return group.claim().isNone()
+                ? "none"
+                : group.claim().appliance() + (group.servedHere() ? " (this appliance)" : "");
     }
 
     static String operation(Views.SagaView saga, Instant now) {
@@ -174,7 +176,8 @@ final class Render {
     }
 
     static String summary(GroupDefinition group, int width) {
-        return "\ngroup " + group.name() + "\n" + definition(new Table("  "), group).text(width) + "\n";
+        return "\ngroup " + group.name() + "\n"
+                + definition(new Table("  "), group).text(width) + "\n";
     }
 
     static String addresses(FailoverInterface slot) {

@@ -35,8 +35,8 @@ final class Sagas {
         }
         String heading = "Plan " + view.hash() + ": " + what + " in about " + Render.millis(view.estimatedMillis())
                 + view.fence()
-                        .map(agent -> "\nFirst, " + plan.from() + " is fenced with " + agent
-                                + " and must be confirmed off.")
+                        .map(agent ->
+                                "\nFirst, " + plan.from() + " is fenced with " + agent + " and must be confirmed off.")
                         .orElse("");
         List<String> ids = plan.steps().stream().map(Step::id).toList();
         Table table = undo
@@ -51,7 +51,10 @@ final class Sagas {
                 table.row(
                         number,
                         phase,
-                        ranges(step.after().stream().map(id -> ids.indexOf(id) + 1).sorted().toList()),
+                        ranges(step.after().stream()
+                                .map(id -> ids.indexOf(id) + 1)
+                                .sorted()
+                                .toList()),
                         step.resource().action() + (step.essential() ? "" : " (failure is not fatal)"));
             }
             table.note(verbose ? "id: " + step.id() : "");

@@ -29,7 +29,7 @@ import sfo.protocol.model.Volume;
         description = {
             "Import shares from Samba or NFS configuration files in a single change.",
             "The shared data must already be on the group's volumes. The command first shows how each share"
- + " will be imported and what will be skipped."
+                    + " will be imported and what will be skipped."
         },
         footer = {
             "",
@@ -54,9 +54,8 @@ final class ShareImport extends Verb {
     @Option(
             names = "--root",
             paramLabel = "OLD=VOLUME[:DIRECTORY]",
-            description =
-                    "Map the old directory OLD to a volume, or to a directory on it. Can be repeated. By default,"
- + " only paths under the mount points of the group's volumes are imported.")
+            description = "Map the old directory OLD to a volume, or to a directory on it. Can be repeated. By default,"
+                    + " only paths under the mount points of the group's volumes are imported.")
     List<String> roots = new ArrayList<>();
 
     @Option(

@@ -88,7 +88,7 @@ final class ShareVerbs extends Menu {
     @Command(
             name = "create",
             description = "Share a directory of a volume over SMB or NFS. Run this command on the active appliance. The"
- + " share is available immediately.",
+                    + " share is available immediately.",
             footer = {
                 "",
                 "Examples:",
@@ -96,7 +96,10 @@ final class ShareVerbs extends Menu {
                 "  sfo share create g1 build --nfs --volume tank --path build --client 10.77.0.0/24 --read-only"
             })
     static final class Create extends OnShare {
-        @Option(names = "--volume", paramLabel = "VOLUME", description = "The volume that contains the directory. Optional if the group has only one volume.")
+        @Option(
+                names = "--volume",
+                paramLabel = "VOLUME",
+                description = "The volume that contains the directory. Optional if the group has only one volume.")
         @Nullable
         String volume;
 
@@ -115,11 +118,15 @@ final class ShareVerbs extends Menu {
         @Option(
                 names = "--client",
                 paramLabel = "ADDRESS|NET/PREFIX",
-                description = "Allow access only from this address or network. PREFIX is a prefix length or a dotted netmask."
- + " Can be repeated. Default: all clients.")
+                description =
+                        "Allow access only from this address or network. PREFIX is a prefix length or a dotted netmask."
+                                + " Can be repeated. Default: all clients.")
         List<String> clients = new ArrayList<>();
 
-        @Option(names = "--option", paramLabel = "KEY=VALUE", description = "Set an additional option of the SMB or NFS server for this share. Can be repeated.")
+        @Option(
+                names = "--option",
+                paramLabel = "KEY=VALUE",
+                description = "Set an additional option of the SMB or NFS server for this share. Can be repeated.")
         Map<String, String> options = new LinkedHashMap<>();
 
         @Override
@@ -196,31 +203,41 @@ final class ShareVerbs extends Menu {
         @Option(names = "--read-write", description = "Make the share writable.")
         boolean readWrite;
 
-        @Option(names = "--guest", negatable = true, description = "Allow or deny access without a user name and password.")
+        @Option(
+                names = "--guest",
+                negatable = true,
+                description = "Allow or deny access without a user name and password.")
         @Nullable
         Boolean guest;
 
         @Option(
                 names = "--client",
                 paramLabel = "ADDRESS|NET/PREFIX",
-                description = "Replace the list of allowed addresses and networks. PREFIX is a prefix length or a dotted"
- + " netmask. Can be repeated.")
+                description =
+                        "Replace the list of allowed addresses and networks. PREFIX is a prefix length or a dotted"
+                                + " netmask. Can be repeated.")
         @Nullable
         List<String> clients;
 
         @Option(names = "--everyone", description = "Allow access from all clients.")
         boolean everyone;
 
-        @Option(names = "--option", paramLabel = "KEY=VALUE", description = "Set an additional option of the SMB or NFS server for this share. Can be repeated.")
+        @Option(
+                names = "--option",
+                paramLabel = "KEY=VALUE",
+                description = "Set an additional option of the SMB or NFS server for this share. Can be repeated.")
         Map<String, String> options = new LinkedHashMap<>();
 
         @Override
         Answer run() {
             if ((readOnly && readWrite) || (everyone && clients != null)) {
-                throw new Session.Usage("--read-only cannot be combined with --read-write, nor --client with --everyone");
+                throw new Session.Usage(
+                        "--read-only cannot be combined with --read-write, nor --client with --everyone");
             }
             Optional<Boolean> only = readOnly || readWrite ? Optional.of(readOnly) : Optional.empty();
-            Optional<List<String>> allowed = everyone ? Optional.of(List.of()) : Optional.ofNullable(clients).map(Verb::normalizedClients);
+            Optional<List<String>> allowed = everyone
+                    ? Optional.of(List.of())
+                    : Optional.ofNullable(clients).map(Verb::normalizedClients);
             if (only.isEmpty() && allowed.isEmpty() && guest == null && options.isEmpty()) {
                 throw new Session.Usage("nothing to change: expected --read-only, --read-write, --guest, --no-guest,"
                         + " --client, --everyone or --option");

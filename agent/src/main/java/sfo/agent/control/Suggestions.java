@@ -42,7 +42,9 @@ final class Suggestions {
 
     private static String unknownCommand(CommandSpec parent, String typed) {
         return "unknown command \"" + typed + "\""
-                + didYouMean(parent.qualifiedName() + " ", nearest(typed, parent.subcommands().keySet()));
+                + didYouMean(
+                        parent.qualifiedName() + " ",
+                        nearest(typed, parent.subcommands().keySet()));
     }
 
     private static String unknownOption(CommandSpec command, String typed) {
@@ -55,7 +57,9 @@ final class Suggestions {
     private static String didYouMean(String prefix, List<String> names) {
         return names.isEmpty()
                 ? ""
-                : names.stream().map(name -> prefix + name).collect(Collectors.joining(" or ", "\nDid you mean: ", "?"));
+                : names.stream()
+                        .map(name -> prefix + name)
+                        .collect(Collectors.joining(" or ", "\nDid you mean: ", "?"));
     }
 
     /** The names that start with the typed text or are within about one edit per three letters of it, nearest first. */

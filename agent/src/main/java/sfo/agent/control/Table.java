@@ -18,8 +18,8 @@ final class Table {
     private static final int HANG = 4;
 
     /** A suggested command counts as one word, so that it can be copied from a single line. */
-    private static final Pattern WORD = Pattern.compile(
-            "(?<=^| )((?:on \\S+, )?run: [^;)]*|(?:sfo|apt-get) [a-z][^;)]*?(?=[;)]|[.,] |$))?[^ ]*");
+    private static final Pattern WORD =
+            Pattern.compile("(?<=^| )((?:on \\S+, )?run: [^;)]*|(?:sfo|apt-get) [a-z][^;)]*?(?=[;)]|[.,] |$))?[^ ]*");
 
     /** @param note shown below the cells, across all columns */
     private record Row(List<String> cells, String note) {}

@@ -79,10 +79,10 @@ final class TargetVerbs extends Menu {
             name = "create",
             description = {
                 "Create an iSCSI target with one or more LUNs.",
-"Run this command on the active appliance. The target is available immediately.",
+                "Run this command on the active appliance. The target is available immediately.",
                 "Each LUN is a fully allocated file, luns/NAME-NUMBER, on the volume. If the file exists, it is"
- + " served with its current contents. On a synchronous mirror, a write is acknowledged when it is on"
- + " disk on both replicas."
+                        + " served with its current contents. On a synchronous mirror, a write is acknowledged when it is on"
+                        + " disk on both replicas."
             },
             footer = {
                 "",
@@ -93,16 +93,20 @@ final class TargetVerbs extends Menu {
                 "  sfo target create g1 esx --volume tank --size 1T --client 10.77.0.0/24 --iqn iqn.2024-07.internal.example:esx"
             })
     static final class Create extends OnTarget {
-        @Option(names = "--volume", paramLabel = "VOLUME", description = "The volume that stores the LUNs. Optional if the group has only one volume.")
+        @Option(
+                names = "--volume",
+                paramLabel = "VOLUME",
+                description = "The volume that stores the LUNs. Optional if the group has only one volume.")
         @Nullable
         String volume;
 
         @Option(
                 names = "--size",
                 paramLabel = "SIZE",
-                description = "The size of a LUN, at least 16M, such as 500G or 1.5T. Units are powers of 1024. A fractional"
- + " size is rounded down to a whole MiB, and a number of bytes to a multiple of 512. Give this"
- + " option once per LUN.")
+                description =
+                        "The size of a LUN, at least 16M, such as 500G or 1.5T. Units are powers of 1024. A fractional"
+                                + " size is rounded down to a whole MiB, and a number of bytes to a multiple of 512. Give this"
+                                + " option once per LUN.")
         List<String> sizes = new ArrayList<>();
 
         @Option(
@@ -115,26 +119,32 @@ final class TargetVerbs extends Menu {
         @Option(
                 names = "--initiator",
                 paramLabel = "IQN",
-                description = "Allow only this initiator to log in. Can be repeated, but not combined with --client. Default:"
- + " all initiators.")
+                description =
+                        "Allow only this initiator to log in. Can be repeated, but not combined with --client. Default:"
+                                + " all initiators.")
         List<String> initiators = new ArrayList<>();
 
         @Option(
                 names = "--client",
                 paramLabel = "ADDRESS|NET/PREFIX",
-                description = "Allow logins only from this address or network. PREFIX is a prefix length or a dotted netmask."
- + " Can be repeated. Default: all addresses.")
+                description =
+                        "Allow logins only from this address or network. PREFIX is a prefix length or a dotted netmask."
+                                + " Can be repeated. Default: all addresses.")
         List<String> clients = new ArrayList<>();
 
-        @Option(names = "--chap-user", paramLabel = "NAME", description = "Require CHAP authentication with this user name.")
+        @Option(
+                names = "--chap-user",
+                paramLabel = "NAME",
+                description = "Require CHAP authentication with this user name.")
         @Nullable
         String chapUser;
 
         @Option(
                 names = "--chap-secret",
                 paramLabel = "FILE",
-                description = "The absolute path of a file with mode 0600 that contains the CHAP secret: one line of at least"
- + " 12 characters. The secret is stored only on the volume.")
+                description =
+                        "The absolute path of a file with mode 0600 that contains the CHAP secret: one line of at least"
+                                + " 12 characters. The secret is stored only on the volume.")
         @Nullable
         String chapSecret;
 
@@ -232,22 +242,32 @@ final class TargetVerbs extends Menu {
                 "  sfo target set g1 vm --remove 2"
             })
     static final class SetVerb extends OnTarget {
-        @Option(names = "--initiator", paramLabel = "IQN", description = "Replace the list of allowed initiators. Can be repeated.")
+        @Option(
+                names = "--initiator",
+                paramLabel = "IQN",
+                description = "Replace the list of allowed initiators. Can be repeated.")
         @Nullable
         List<String> initiators;
 
         @Option(names = "--every-initiator", description = "Allow all initiators to log in.")
         boolean everyInitiator;
 
-        @Option(names = "--client", paramLabel = "ADDRESS|NET/PREFIX", description = "Replace the list of allowed addresses and networks. PREFIX is a prefix length or a dotted"
- + " netmask. Can be repeated.")
+        @Option(
+                names = "--client",
+                paramLabel = "ADDRESS|NET/PREFIX",
+                description =
+                        "Replace the list of allowed addresses and networks. PREFIX is a prefix length or a dotted"
+                                + " netmask. Can be repeated.")
         @Nullable
         List<String> clients;
 
         @Option(names = "--everyone", description = "Allow logins from all addresses.")
         boolean everyone;
 
-        @Option(names = "--add", paramLabel = "SIZE", description = "Add a LUN of this size, such as 500G or 1.5T. Can be repeated.")
+        @Option(
+                names = "--add",
+                paramLabel = "SIZE",
+                description = "Add a LUN of this size, such as 500G or 1.5T. Can be repeated.")
         List<String> added = new ArrayList<>();
 
         @Option(names = "--volume", paramLabel = "VOLUME", description = "The volume that stores the added LUNs.")
@@ -257,21 +277,24 @@ final class TargetVerbs extends Menu {
         @Option(
                 names = "--remove",
                 paramLabel = "LUN",
-                description = "Remove the LUN with this number. Initiators lose access to it, but its file is kept. Can be repeated.")
+                description =
+                        "Remove the LUN with this number. Initiators lose access to it, but its file is kept. Can be repeated.")
         List<Integer> removed = new ArrayList<>();
 
         @Option(
                 names = "--chap-user",
                 paramLabel = "NAME",
-                description = "Require CHAP authentication with this user name. To change the secret, use a new user name.")
+                description =
+                        "Require CHAP authentication with this user name. To change the secret, use a new user name.")
         @Nullable
         String chapUser;
 
         @Option(
                 names = "--chap-secret",
                 paramLabel = "FILE",
-                description = "The absolute path of a file with mode 0600 that contains the CHAP secret: one line of at least"
- + " 12 characters.")
+                description =
+                        "The absolute path of a file with mode 0600 that contains the CHAP secret: one line of at least"
+                                + " 12 characters.")
         @Nullable
         String chapSecret;
 
@@ -291,7 +314,9 @@ final class TargetVerbs extends Menu {
                         "--initiator cannot be combined with --every-initiator, nor --client with --everyone");
             }
             Optional<List<String>> who = everyInitiator ? Optional.of(List.of()) : Optional.ofNullable(initiators);
-            Optional<List<String>> from = everyone ? Optional.of(List.of()) : Optional.ofNullable(clients).map(Verb::normalizedClients);
+            Optional<List<String>> from = everyone
+                    ? Optional.of(List.of())
+                    : Optional.ofNullable(clients).map(Verb::normalizedClients);
             who(who.orElse(List.of()), from.orElse(List.of()));
             if (who.isEmpty() && from.isEmpty() && added.isEmpty() && removed.isEmpty() && chap.isEmpty()) {
                 throw new Session.Usage("nothing to change: expected --initiator, --every-initiator, --client,"

@@ -118,7 +118,8 @@ abstract class Verb implements Callable<Integer> {
         String took = Render.millis((System.nanoTime() - begun) / 1_000_000);
         return json || answer.text().isEmpty()
                 ? answer
-                : new Answer(answer.exit(), answer.text() + " (" + took + " in total)", answer.reasons(), answer.body());
+                : new Answer(
+                        answer.exit(), answer.text() + " (" + took + " in total)", answer.reasons(), answer.body());
     }
 
     final List<Views.GroupView> groups() {
@@ -184,7 +185,8 @@ abstract class Verb implements Callable<Integer> {
     static List<String> normalizedClients(List<String> clients) {
         return clients.stream()
                 .map(client -> client.contains("/")
-                        ? client.substring(0, client.indexOf('/') + 1) + Cidr.parse(client).prefix()
+                        ? client.substring(0, client.indexOf('/') + 1)
+                                + Cidr.parse(client).prefix()
                         : Cidr.client(client))
                 .toList();
     }

@@ -36,8 +36,9 @@ public final class Words {
         EXIT_CODES.put("5", "Needs attention; the output lists each problem and how to repair it");
         EXIT_CODES.put("6", "The agent is not running or not responding");
         EXIT_CODES.put(
-                "7", "Busy: another operation is running, another appliance claimed the group first, or the agent is"
- + " starting or overloaded");
+                "7",
+                "Busy: another operation is running, another appliance claimed the group first, or the agent is"
+                        + " starting or overloaded");
         EXIT_CODES.put("130", "Detached with Ctrl-C; the operation continues in the agent");
     }
 
@@ -46,7 +47,7 @@ public final class Words {
             synopsisSubcommandLabel = "COMMAND",
             description = {
                 "Failover for storage appliances. When an appliance fails, a standby takes over its volumes,"
- + " shares, IP addresses and MAC address in one transaction that either completes or is rolled back.",
+                        + " shares, IP addresses and MAC address in one transaction that either completes or is rolled back.",
                 "Commands are sent to the agent on this appliance, which runs them."
             },
             footer = {
@@ -91,7 +92,9 @@ public final class Words {
             })
     static final class Root extends Menu {
         /** Declared for the help page: {@link Aliases} rewrites it to the {@code version} command. */
-        @CommandLine.Option(names = {"-V", "--version"}, description = "Print the version and exit.")
+        @CommandLine.Option(
+                names = {"-V", "--version"},
+                description = "Print the version and exit.")
         boolean version;
     }
 
@@ -161,17 +164,15 @@ public final class Words {
         }
         Throwable cause = e instanceof CompletionException && e.getCause() != null ? e.getCause() : e;
         if (Stream.iterate(cause, Objects::nonNull, Throwable::getCause).anyMatch(TimeoutException.class::isInstance)) {
-            LOG.warn(
-                    "{} (uid {}) timed out: {}",
-                    name,
-                    session.operator("").uid(),
-                    cause.getMessage());
-            err.write(name + ": timed out waiting for the agent. The host is overloaded, or a disk or an external command is"
- + " hanging. Running operations continue.\nTo check their state, run: sfo status\n");
+            LOG.warn("{} (uid {}) timed out: {}", name, session.operator("").uid(), cause.getMessage());
+            err.write(name
+                    + ": timed out waiting for the agent. The host is overloaded, or a disk or an external command is"
+                    + " hanging. Running operations continue.\nTo check their state, run: sfo status\n");
             return ExitCode.BUSY.code();
         }
         LOG.error("{} (uid {}) failed", name, session.operator("").uid(), cause);
-        err.write(name + ": internal error in the agent: " + cause + "\nThe agent's log has the details. To check the current state, run: sfo status\n");
+        err.write(name + ": internal error in the agent: " + cause
+                + "\nThe agent's log has the details. To check the current state, run: sfo status\n");
         return ExitCode.NEEDS_ATTENTION.code();
     }
 
@@ -201,8 +202,7 @@ public final class Words {
             }
         };
         CommandLine root = Stream.of(Root.class.getAnnotation(Command.class).subcommands())
-                .filter(verb -> !argv.isEmpty()
-                        && isNamed(verb.getAnnotation(Command.class), argv.get(0)))
+                .filter(verb -> !argv.isEmpty() && isNamed(verb.getAnnotation(Command.class), argv.get(0)))
                 .findFirst()
                 .map(verb -> new CommandLine(
                                 CommandLine.Model.CommandSpec.create().name("sfo"), factory)

@@ -46,7 +46,9 @@ public final class Demo implements Callable<Integer> {
     @Option(names = "--json", description = "Print the results as JSON on the last line.")
     private boolean json;
 
-    @Option(names = "--keep", description = "Keep the directory with the settings, logs and volumes, and print its path.")
+    @Option(
+            names = "--keep",
+            description = "Keep the directory with the settings, logs and volumes, and print its path.")
     private boolean keep;
 
     @Option(

@@ -76,7 +76,7 @@ public final class Sfo {
 
     private static String shortened(IOException e) {
         String message = String.valueOf(e.getMessage());
-        return message.contains("time ran out") ? "timed out after " + LIMIT.toSeconds() + " s" : message;
+        return message.contains("timed out while") ? "timed out after " + LIMIT.toSeconds() + " s" : message;
     }
 
     /** The members and groups, as {@code sfo status --json} shows them; missing while the agent does not answer. */
@@ -97,8 +97,8 @@ public final class Sfo {
         JsonNode last = status(appliance);
         while (!wanted.test(last)) {
             if (System.nanoTime() > deadline) {
-                throw new IOException("on " + appliance + ", timed out after " + limit.toSeconds() + " s waiting until " + what
-                        + "; status: " + last + "\n" + endOfLog(appliance));
+                throw new IOException("on " + appliance + ", timed out after " + limit.toSeconds() + " s waiting until "
+                        + what + "; status: " + last + "\n" + endOfLog(appliance));
             }
             if (!lab.agentRuns(appliance)) {
                 throw new IOException("the agent of " + appliance + " has exited\n" + endOfLog(appliance));

@@ -42,7 +42,8 @@ final class Story {
             NavigableMap<String, NavigableSet<String>> before = lab.dump("b");
             long cut = System.nanoTime();
             lab.cutPower("a");
-            say.accept("cut the power of appliance a; its processes, mounts and NICs were gone after " + since(cut) + " ms");
+            say.accept("cut the power of appliance a; its processes, mounts and NICs were gone after " + since(cut)
+                    + " ms");
             pause(Duration.ofSeconds(1).minusNanos(System.nanoTime() - cut));
 
             long failover = System.nanoTime();

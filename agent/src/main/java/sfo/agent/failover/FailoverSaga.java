@@ -272,7 +272,8 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
         }
         context.getLog().warn("{}: restarting failed resources: {}", saga, String.join("; ", seen.broken()));
         context.pipeToSelf(
-                Looking.mend(runner, saga, mend, () -> goesBack ? "the group is no longer active on this appliance" : ""),
+                Looking.mend(
+                        runner, saga, mend, () -> goesBack ? "the group is no longer active on this appliance" : ""),
                 (broken, e) -> new Mended(e == null ? broken : List.of(cause(e))));
         return Effect().none();
     }
@@ -415,7 +416,9 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
             }
             return released
                     ? "the group is active on another appliance"
-                    : permitted && !mayOpen.getAsBoolean() ? "the permit expired before the failover interface could be opened" : "";
+                    : permitted && !mayOpen.getAsBoolean()
+                            ? "the permit expired before the failover interface could be opened"
+                            : "";
         };
     }
 

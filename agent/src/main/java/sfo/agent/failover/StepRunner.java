@@ -180,7 +180,11 @@ public final class StepRunner implements AutoCloseable {
             if (!holdsAfterAll) {
                 throw e;
             }
-            log.info("{} {} reported an error ({}), but the resource is in the expected state", saga, step.id(), e.getMessage());
+            log.info(
+                    "{} {} reported an error ({}), but the resource is in the expected state",
+                    saga,
+                    step.id(),
+                    e.getMessage());
         }
         return null;
     }

@@ -113,18 +113,21 @@ public final class AgentOperations implements Operations {
 
     private List<Reason> diskFault() {
         return agent.diskFault().stream()
-                .map(fault -> new Reason(
-                        "DISK-UNWRITABLE",
-                        Reason.Weight.BLOCKS,
-                        fault + "; running services are not affected",
-                        "free disk space or make the directory writable; stop the agent before remounting the file system"))
+                .map(
+                        fault -> new Reason(
+                                "DISK-UNWRITABLE",
+                                Reason.Weight.BLOCKS,
+                                fault + "; running services are not affected",
+                                "free disk space or make the directory writable; stop the agent before remounting the file system"))
                 .toList();
     }
 
     /** Nothing is begun that could not be stored. */
     Optional<Answer> unstorable() {
         List<Reason> fault = diskFault();
-        return fault.isEmpty() ? Optional.empty() : Optional.of(Answer.refused("Request refused. No changes were made.", fault));
+        return fault.isEmpty()
+                ? Optional.empty()
+                : Optional.of(Answer.refused("Request refused. No changes were made.", fault));
     }
 
     /** What speaks against changing what travels with the group, at this moment and here. */
@@ -145,6 +148,14 @@ public final class AgentOperations implements Operations {
 
     CompletionStage<List<Views.MemberView>> members() {
         return agent.members().exceptionally(restarting -> List.of());
+    }
+
+    /** The appliances for which this one has a fence device. */
+    List<String> fenceable() {
+        return agent.settings().peers().stream()
+                .filter(peer -> peer.fence().isPresent())
+                .map(Settings.Peer::appliance)
+                .toList();
     }
 
     String self() {
@@ -238,7 +249,8 @@ public final class AgentOperations implements Operations {
 
     @Override
     public CompletionStage<Answer> changeTerms(Requests.TermsChange change, Operator by, Consumer<Progress> progress) {
-        String done = "the quorum settings of group " + change.group() + " were changed; see: sfo group show " + change.group();
+        String done = "the quorum settings of group " + change.group() + " were changed; see: sfo group show "
+                + change.group();
         Wish.Change wish = new Wish.Change(d -> DefinitionRules.withTerms(d, change), done, by);
         return snapshot(change.group())
                 .thenCompose(s -> {
@@ -363,7 +375,8 @@ public final class AgentOperations implements Operations {
     /** Nothing takes back what a controller has done. */
     private static Answer notJoined(GroupDefinition before, HostException why) {
         return before.domain().isEmpty()
-                ? Answer.of(ExitCode.ROLLED_BACK, "failed to join the domain (services are unchanged): " + why.getMessage())
+                ? Answer.of(
+                        ExitCode.ROLLED_BACK, "failed to join the domain (services are unchanged): " + why.getMessage())
                 : Answer.of(
                         ExitCode.NEEDS_ATTENTION,
                         "failed to rejoin the domain: " + why.getMessage()
@@ -372,8 +385,7 @@ public final class AgentOperations implements Operations {
 
     @Override
     public CompletionStage<Answer> leaveDomain(String group, Operator by) {
-        String done = "group " + group
-                + " has left the domain; remove its machine account on a domain controller";
+        String done = "group " + group + " has left the domain; remove its machine account on a domain controller";
         return change(group, DefinitionRules::withoutDomain, done, by);
     }
 
@@ -468,7 +480,9 @@ public final class AgentOperations implements Operations {
                 Journal.acknowledgeRepair(agent.settings().data());
             } catch (IOException e) {
                 LoggerFactory.getLogger(AgentOperations.class)
-                        .warn("failed to clear the journal repair warning, so it will be shown again: {}", e.toString());
+                        .warn(
+                                "failed to clear the journal repair warning, so it will be shown again: {}",
+                                e.toString());
             }
         }
         return resolved;

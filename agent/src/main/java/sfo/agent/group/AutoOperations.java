@@ -38,8 +38,8 @@ final class AutoOperations {
         String group = n.group();
         AutoService service = n.service();
         UnaryOperator<GroupDefinition> change = d -> AutoRules.with(d, service);
-        String done = "auto-service " + service.name() + " is scheduled; see: sfo auto show " + group + " "
-                + service.name();
+        String done =
+                "auto-service " + service.name() + " is scheduled; see: sfo auto show " + group + " " + service.name();
         return operations.ifPossible(
                 group,
                 change,
@@ -56,8 +56,8 @@ final class AutoOperations {
                 part.host().serviceRuns().check(group, service, Call.within(LIMIT));
                 return Optional.empty();
             } catch (HostException e) {
-                return Optional.of(
-                        Answer.refused("no changes were made: " + e.getMessage() + "; then run the command again", List.of()));
+                return Optional.of(Answer.refused(
+                        "no changes were made: " + e.getMessage() + "; then run the command again", List.of()));
             }
         });
     }

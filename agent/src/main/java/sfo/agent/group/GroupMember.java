@@ -220,7 +220,8 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
             // neither this actor nor the patience of an operator ends with it
             context.getLog().error("group {}: failed to handle {}", me.group(), input, e);
             if (input instanceof Input.Wanted wanted) {
-                operators.answer(wanted.wish(), Answer.of(ExitCode.ROLLED_BACK, "internal error, no changes were made: " + e));
+                operators.answer(
+                        wanted.wish(), Answer.of(ExitCode.ROLLED_BACK, "internal error, no changes were made: " + e));
             }
             decision = new Decision(memory, List.of(), List.of());
         }

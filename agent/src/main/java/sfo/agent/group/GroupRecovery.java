@@ -79,7 +79,8 @@ final class GroupRecovery {
                                         .anyMatch(known -> known.group().equals(group.name())
                                                 && !known.claim().isNone()))
                         .join())
-                .map(peer -> peer.appliance() + " still has the group's definition; on that appliance, run: sfo status " + group.name())
+                .map(peer -> peer.appliance() + " still has the group's definition; on that appliance, run: sfo status "
+                        + group.name())
                 .toList();
     }
 

@@ -225,7 +225,9 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                     if (error == null) {
                         self.tell(new Accounts(text));
                     } else {
-                        context.getSystem().log().warn("failed to look up the users and groups that shares refer to", error);
+                        context.getSystem()
+                                .log()
+                                .warn("failed to look up the users and groups that shares refer to", error);
                     }
                 });
     }

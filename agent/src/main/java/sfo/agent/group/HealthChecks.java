@@ -15,6 +15,7 @@ import sfo.agent.rules.CheckVerdict;
 import sfo.agent.rules.GroupRules.Standing;
 import sfo.agent.rules.GroupViews;
 import sfo.agent.rules.HostRules;
+import sfo.agent.rules.PassedChecks;
 import sfo.agent.rules.SkipRules;
 import sfo.agent.rules.SurveyRules;
 import sfo.agent.rules.UndoRules;
@@ -56,7 +57,9 @@ final class HealthChecks {
                                         .toCompletableFuture())
                 .exceptionally(e -> incomplete(MemberOperations.why(e)))
                 .completeOnTimeout(
-                        incomplete("timed out waiting for the group's volumes"), LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                        incomplete("timed out waiting for the group's volumes"),
+                        LIMIT.toMillis(),
+                        TimeUnit.MILLISECONDS)
                 .thenApply(found -> Stream.concat(found.stream(), SkipRules.reasons(group.name(), skipped).stream())
                         .toList());
     }
@@ -96,14 +99,18 @@ final class HealthChecks {
             List<String> asked = group.members().stream()
                     .filter(member -> member.equals(self) || known.heard().contains(member))
                     .toList();
-            return operations
-                    .survey(asked, false, Optional.of(group))
-                    .thenApply(surveys -> CheckVerdict.of(
-                            check.group(),
-                            self,
-                            known.standing() == Standing.HOLDS,
-                            SurveyRules.forCheck(known, self, check.reasons(), asked, surveys),
-                            check.dossier()));
+            return operations.survey(asked, false, Optional.of(group)).thenApply(surveys -> {
+                List<Reason> reasons = SurveyRules.forCheck(known, self, check.reasons(), asked, surveys);
+                List<String> surveyed =
+                        surveys.stream().map(Views.SurveyView::appliance).toList();
+                return CheckVerdict.of(
+                        check.group(),
+                        self,
+                        known.standing() == Standing.HOLDS,
+                        reasons,
+                        check.dossier(),
+                        PassedChecks.of(known, self, surveyed, operations.fenceable(), reasons));
+            });
         });
     }
 

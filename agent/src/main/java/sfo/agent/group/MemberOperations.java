@@ -64,7 +64,8 @@ final class MemberOperations {
                 .filter(v -> v.shared().isEmpty() && !s.state().unmirrored().contains(v.name()))
                 .toList();
         if (!moving.isEmpty()) {
-            news.accept(new Progress("change", "replicas", "Create backing storage on " + c.in().orElseThrow(), "running", 0, ""));
+            news.accept(new Progress(
+                    "change", "replicas", "Create backing storage on " + c.in().orElseThrow(), "running", 0, ""));
         }
         return volumes.replicas
                 .create(after.name(), c.in().stream().toList(), moving)

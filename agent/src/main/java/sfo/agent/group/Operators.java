@@ -61,11 +61,13 @@ final class Operators {
             return;
         }
         // An undo continues the saga of its failover, whose steps still have the results of that time.
-        boolean inherited =
-                who.shown().isEmpty() && (state.undo().isPresent() || state.ended().isPresent());
+        boolean inherited = who.shown().isEmpty()
+                && (state.undo().isPresent() || state.ended().isPresent());
         for (Views.StepView step : SagaViews.steps(state)) {
             boolean news = !step.equals(who.shown().put(step.id(), step));
-            boolean old = inherited && !step.state().equals("undoing") && !step.state().equals("undone");
+            boolean old = inherited
+                    && !step.state().equals("undoing")
+                    && !step.state().equals("undone");
             if (news && !old && !step.state().equals("waiting")) {
                 who.progress()
                         .accept(new Progress(

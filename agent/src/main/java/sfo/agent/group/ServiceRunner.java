@@ -176,8 +176,8 @@ final class ServiceRunner {
         if (sides.comparable(group.name(), volume)) {
             return own + sides.compare(group, volume, () -> host.needAllowed(group.name(), service));
         }
-        String not =
-                "the replicas were not compared: the standby's replica is not up to date; see: sfo cdp show " + volume.name();
+        String not = "the replicas were not compared: the standby's replica is not up to date; see: sfo cdp show "
+                + volume.name();
         if (own.isEmpty()) {
             throw new HostException(not);
         }

@@ -272,8 +272,8 @@ final class Services extends AbstractBehavior<Services.Command> {
             c.reply().complete(Answer.of(ExitCode.BUSY, busy.get()));
         } else if (unseen.isPresent()) {
             c.reply()
-                    .complete(
-                            Answer.refused("the destination is on " + unseen.get() + ", which is unreachable", List.of()));
+                    .complete(Answer.refused(
+                            "the destination is on " + unseen.get() + ", which is unreachable", List.of()));
         } else {
             waiting.put(key, c.reply());
             start(key, now);
@@ -314,7 +314,9 @@ final class Services extends AbstractBehavior<Services.Command> {
                 : Answer.of(
                                 ExitCode.NEEDS_ATTENTION,
                                 what
-                                        + (run.outcome() == ServiceRun.Outcome.FAILED ? " failed: " : " did not finish: ")
+                                        + (run.outcome() == ServiceRun.Outcome.FAILED
+                                                ? " failed: "
+                                                : " did not finish: ")
                                         + run.text())
                         .with(run);
     }

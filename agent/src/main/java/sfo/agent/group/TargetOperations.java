@@ -111,8 +111,7 @@ final class TargetOperations {
                 .thenCompose(text -> operations.change(group, change, done + text, by))
                 .exceptionally(e -> Answer.of(
                         ExitCode.ROLLED_BACK,
-                        "no changes were made: "
-                                + (e.getCause() == null ? e : e.getCause()).getMessage()))
+                        "no changes were made: " + (e.getCause() == null ? e : e.getCause()).getMessage()))
                 .thenCompose(answer -> answer.exit() == ExitCode.DONE
                         ? CompletableFuture.completedFuture(answer)
                         : part.runner().blocking(() -> unmake(group, made, answer)));

@@ -222,7 +222,8 @@ final class VolumeOperations {
                             host().mirror().distrust(group, volume, Call.within(LIMIT));
                             return ended;
                         }))
-                .exceptionally(e -> Answer.of(ExitCode.ROLLED_BACK, "the resync was not started: " + MemberOperations.why(e)))
+                .exceptionally(
+                        e -> Answer.of(ExitCode.ROLLED_BACK, "the resync was not started: " + MemberOperations.why(e)))
                 .thenCompose(answer -> mirrored(group, volume, true)
                         .thenApply(begun -> answer.exit() == ExitCode.DONE ? begun : answer));
     }

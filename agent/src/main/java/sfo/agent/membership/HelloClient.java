@@ -89,7 +89,8 @@ public final class HelloClient implements AutoCloseable {
             Hello hello = Json.read(answer.body(), Hello.class);
             if (!certified.equals(peer.appliance()) || !hello.appliance().equals(peer.appliance())) {
                 throw new IOException("at " + peer.host() + ":" + peer.helloPort() + " expected the appliance \""
-                        + peer.appliance() + "\", but \"" + hello.appliance() + "\" responded with the certificate of \""
+                        + peer.appliance() + "\", but \"" + hello.appliance()
+                        + "\" responded with the certificate of \""
                         + certified + "\": correct sfo.peers in the settings file");
             }
             return hello;

@@ -114,14 +114,15 @@ public final class AccountRules {
                 reasons.add(new Reason(
                         "ACCOUNT-MISSING",
                         isForced(group, account) ? Weight.BLOCKS : Weight.WARNS,
-                        "share " + String.join(", ", shares) + " refers to " + account + ", which does not exist on " + self,
+                        "share " + String.join(", ", shares) + " refers to " + account + ", which does not exist on "
+                                + self,
                         "on " + self + ", run: " + add + name));
             } else if (wanted != null && !wanted.equals(number)) {
                 reasons.add(new Reason(
                         "ACCOUNT-DIFFERS",
                         Weight.WARNS,
-                        account + " (share " + String.join(", ", shares) + ") has ID " + number + " on " + self + " and "
-                                + wanted + " on " + from + ": file ownership would change after a failover",
+                        account + " (share " + String.join(", ", shares) + ") has ID " + number + " on " + self
+                                + " and " + wanted + " on " + from + ": file ownership would change after a failover",
                         "on " + self + ", run: " + kind + "mod " + (kind.equals("user") ? "-u " : "-g ") + wanted + " "
                                 + name));
             }

@@ -48,7 +48,8 @@ public final class AutoRules {
             throw new Invalid(
                     "volume",
                     volume.name(),
-                    "a volume with " + able.stream().map(AutoRules::word).collect(Collectors.joining(" or ")) + " for a " + word(made.kind()) + " service"
+                    "a volume with " + able.stream().map(AutoRules::word).collect(Collectors.joining(" or "))
+                            + " for a " + word(made.kind()) + " service"
                             + (made.destination().isEmpty() ? "" : " to " + made.destination()) + "; this volume has "
                             + word(volume.fileSystem()) + " (sfo cdp create --fs "
                             + word(able.get(0)) + ")");
@@ -101,7 +102,8 @@ public final class AutoRules {
                         "auto-service",
                         name,
                         d.services().isEmpty()
-                                ? "an auto-service of group " + d.name() + ", which has none; to create one, run: sfo auto create"
+                                ? "an auto-service of group " + d.name()
+                                        + ", which has none; to create one, run: sfo auto create"
                                 : "one of "
                                         + d.services().stream()
                                                 .map(AutoService::name)
@@ -175,7 +177,9 @@ public final class AutoRules {
             throw new Invalid(
                     "destination",
                     service.destination(),
-                    "a destination that has a snapshot in common with the volume, or no snapshots of " + service.name() + "; it has " + String.join(", ", there) + "; to send a new full copy, delete these snapshots at the destination (zfs destroy -r, btrfs subvolume delete)");
+                    "a destination that has a snapshot in common with the volume, or no snapshots of " + service.name()
+                            + "; it has " + String.join(", ", there)
+                            + "; to send a new full copy, delete these snapshots at the destination (zfs destroy -r, btrfs subvolume delete)");
         }
         return last;
     }
@@ -213,7 +217,7 @@ public final class AutoRules {
                 ? Optional.empty()
                 : Destination.parse(service.destination()).host();
         return host.flatMap(h -> addresses.entrySet().stream()
-                .filter(a -> a.getKey().equals(h) || a.getValue().contains(h))
+                .filter(a -> a.getKey().equalsIgnoreCase(h) || a.getValue().contains(h))
                 .map(Map.Entry::getKey)
                 .filter(isSilent)
                 .findFirst());
@@ -262,7 +266,8 @@ public final class AutoRules {
                 "AUTO-NOT-RESUMED",
                 Reason.Weight.WARNS,
                 "auto-service " + service.name() + " has not resumed: " + trouble,
-                "for the cause, run: sfo history " + group + "; after fixing it, run: sfo auto disable " + group + " " + service.name() + "; then enable the service again");
+                "for the cause, run: sfo history " + group + "; after fixing it, run: sfo auto disable " + group + " "
+                        + service.name() + "; then enable the service again");
     }
 
     /** What is wrong with it now, for {@code sfo status}. */
@@ -280,8 +285,8 @@ public final class AutoRules {
                         "AUTO-FAILED",
                         Reason.Weight.WARNS,
                         "auto-service " + service.name() + " failed at " + r.started() + ": " + r.text(),
-                        "for details, run: sfo auto show " + group + " " + service.name() + "; after fixing the cause, run: sfo auto run " + group + " "
-                                + service.name()));
+                        "for details, run: sfo auto show " + group + " " + service.name()
+                                + "; after fixing the cause, run: sfo auto run " + group + " " + service.name()));
     }
 
     /** A service whose runs are not known here, or not yet. */
@@ -306,6 +311,7 @@ public final class AutoRules {
                         && e.service().volume().equals(wanted.service().volume()))
                 .findFirst()
                 .map(e -> "auto-service " + e.service().name() + " is running on volume "
-                        + e.service().volume() + "; only one service runs on a volume at a time, so try again when it has finished");
+                        + e.service().volume()
+                        + "; only one service runs on a volume at a time, so try again when it has finished");
     }
 }

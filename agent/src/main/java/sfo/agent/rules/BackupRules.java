@@ -86,7 +86,8 @@ public final class BackupRules {
         }
         if (header.format() > ConfigBackup.FORMAT || header.schema() > ConfigBackup.SCHEMA) {
             throw new BadBackup(
-                    "format " + header.format() + ", schema " + header.schema() + ": this agent supports up to format " + ConfigBackup.FORMAT + " and schema " + ConfigBackup.SCHEMA + "; upgrade the agent");
+                    "format " + header.format() + ", schema " + header.schema() + ": this agent supports up to format "
+                            + ConfigBackup.FORMAT + " and schema " + ConfigBackup.SCHEMA + "; upgrade the agent");
         }
         if (header.format() < 1 || header.schema() < 1) {
             throw new BadBackup("format " + header.format() + ", schema " + header.schema() + ": expected 1 or more");
@@ -248,8 +249,14 @@ public final class BackupRules {
         }
         Kept found = holding.get();
         if (found.ref().epoch() == newest.get().ref().epoch() && !found.equals(newest.get())) {
-            String text = "group " + group + " is no longer in the config backup of " + appliance + " created " + newest.get().made() + "; the last backup that contains it is " + found.ref() + ", created " + found.made();
-            reasons.add(new Reason("BACKUP-LACKS-GROUP", Reason.Weight.BLOCKS, text, "to find the active appliance, run: sfo status " + group));
+            String text = "group " + group + " is no longer in the config backup of " + appliance + " created "
+                    + newest.get().made() + "; the last backup that contains it is " + found.ref() + ", created "
+                    + found.made();
+            reasons.add(new Reason(
+                    "BACKUP-LACKS-GROUP",
+                    Reason.Weight.BLOCKS,
+                    text,
+                    "to find the active appliance, run: sfo status " + group));
             return new Choice(Optional.empty(), Optional.empty(), reasons);
         }
         if (!found.equals(newest.get())) {

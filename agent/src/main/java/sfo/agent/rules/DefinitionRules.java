@@ -70,7 +70,8 @@ public final class DefinitionRules {
                     || survey.peers().contains(voter)
                     || survey.appliance().equals(voter);
             if (!known) {
-                flaws.add(survey.appliance() + " does not have " + voter + " as a peer; add " + voter + " to sfo.peers in the settings of " + survey.appliance());
+                flaws.add(survey.appliance() + " does not have " + voter + " as a peer; add " + voter
+                        + " to sfo.peers in the settings of " + survey.appliance());
             }
         }
     }
@@ -131,7 +132,8 @@ public final class DefinitionRules {
             throw new Invalid(
                     "kernel server",
                     server.word(),
-                    "a protocol that group " + d.name() + " does not serve yet; to change the server, first remove " + String.join(", ", served));
+                    "a protocol that group " + d.name() + " does not serve yet; to change the server, first remove "
+                            + String.join(", ", served));
         }
         if (wanted
                 && server == KernelServer.ISCSI
@@ -149,7 +151,10 @@ public final class DefinitionRules {
     /** A member of that domain; one that is already may join again, for other name servers or a new machine account. */
     public static GroupDefinition withDomain(GroupDefinition d, Domain domain) {
         if (d.volumes().isEmpty()) {
-            throw new Invalid("group", d.name(), "a group with a volume to store the machine account; to create one, run: sfo cdp create");
+            throw new Invalid(
+                    "group",
+                    d.name(),
+                    "a group with a volume to store the machine account; to create one, run: sfo cdp create");
         }
         String realm = d.domain().orElse(domain).realm();
         if (!realm.equals(domain.realm())) {
@@ -248,8 +253,8 @@ public final class DefinitionRules {
             throw new Invalid(
                     "members",
                     String.join(", ", members),
-                    "at least two members; to replace the member, run: sfo group replace " + d.name() + " " + c.out().orElseThrow()
-                            + " NEW; to remove the group, run: sfo group destroy " + d.name());
+                    "at least two members; to replace the member, run: sfo group replace " + d.name() + " "
+                            + c.out().orElseThrow() + " NEW; to remove the group, run: sfo group destroy " + d.name());
         }
         String home = members.contains(d.home()) ? d.home() : c.in().orElse(holder);
         return c.in().map(in -> joined(d, c, in)).orElse(d).towards(d.terms().of(home, List.copyOf(members)));
@@ -267,11 +272,14 @@ public final class DefinitionRules {
 
     private static void mayJoin(GroupDefinition d, Requests.MembersChange c, String in) {
         if (d.members().contains(in)) {
-            throw new Invalid("member", in, "an appliance that is not already a member (" + String.join(", ", d.members()) + ")");
+            throw new Invalid(
+                    "member", in, "an appliance that is not already a member (" + String.join(", ", d.members()) + ")");
         }
         if (d.witnesses().contains(in)) {
             throw new Invalid(
-                    "member", in, "an appliance that is not a witness; first run: sfo group set " + d.name() + " --no-witness " + in);
+                    "member",
+                    in,
+                    "an appliance that is not a witness; first run: sfo group set " + d.name() + " --no-witness " + in);
         }
         String mirrored = d.volumes().stream()
                 .filter(volume -> volume.shared().isEmpty())
@@ -524,7 +532,10 @@ public final class DefinitionRules {
     public static GroupDefinition withoutVolume(GroupDefinition d, String volume) {
         if (d.domain().isPresent() && d.volumes().get(0).name().equals(volume)) {
             throw new Invalid(
-                    "volume", volume, "a volume that does not store the group's machine account; first run: sfo domain leave " + d.name());
+                    "volume",
+                    volume,
+                    "a volume that does not store the group's machine account; first run: sfo domain leave "
+                            + d.name());
         }
         List<String> shares = d.shares().stream()
                 .filter(s -> s.volume().equals(volume))
@@ -538,14 +549,18 @@ public final class DefinitionRules {
                 .map(IscsiTarget::name)
                 .toList();
         if (!targets.isEmpty()) {
-            throw new Invalid("volume", volume, "a volume without LUNs; first remove the LUNs of target " + String.join(", ", targets));
+            throw new Invalid(
+                    "volume",
+                    volume,
+                    "a volume without LUNs; first remove the LUNs of target " + String.join(", ", targets));
         }
         List<String> services = d.services().stream()
                 .filter(s -> s.volume().equals(volume))
                 .map(AutoService::name)
                 .toList();
         if (!services.isEmpty()) {
-            throw new Invalid("volume", volume, "a volume without auto-services; first remove " + String.join(", ", services));
+            throw new Invalid(
+                    "volume", volume, "a volume without auto-services; first remove " + String.join(", ", services));
         }
         return d.withVolumes(
                 d.volumes().stream().filter(v -> !v.name().equals(volume)).toList());

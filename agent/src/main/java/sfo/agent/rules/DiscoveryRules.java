@@ -137,14 +137,16 @@ public final class DiscoveryRules {
             return self + " is not a member of group " + group.name();
         }
         if (group.members().size() > 2) {
-            return "group " + group.name() + " has " + group.members().size() + " members, but a mirrored volume supports only two";
+            return "group " + group.name() + " has " + group.members().size()
+                    + " members, but a mirrored volume supports only two";
         }
         if (!isOnAll(name) && !self.equals(holder)) {
             return "it exists only on " + self + ", which is not the active appliance of group " + group.name();
         }
         if (!isName(name(name)) || group.volume(name(name)).isPresent()) {
             return "\"" + name(name) + "\" is "
-                    + (isName(name(name)) ? "already a volume of the group" : "not a valid volume name") + "; to choose a name, run: "
+                    + (isName(name(name)) ? "already a volume of the group" : "not a valid volume name")
+                    + "; to choose a name, run: "
                     + take(group, "NAME", name);
         }
         Optional<String> unknown = group.members().stream()
@@ -152,7 +154,8 @@ public final class DiscoveryRules {
                 .findFirst();
         List<String> lacking = lacking(group, name, surveys);
         if (unknown.isPresent() || !lacking.isEmpty()) {
-            return unknown.orElseGet(() -> "it does not exist on " + String.join(", ", lacking) + "; configure it there too");
+            return unknown.orElseGet(
+                    () -> "it does not exist on " + String.join(", ", lacking) + "; configure it there too");
         }
         return group.members().stream()
                 .filter(member -> !member.equals(self) && !isOnAll(name) && has(member, name, surveys))
@@ -192,9 +195,11 @@ public final class DiscoveryRules {
     /** Why it can't be told whether a member has it. */
     private static Optional<String> unknown(String member, String name, List<SurveyView> surveys) {
         Optional<StorageView> kind = kind(member, name, surveys);
-        String trouble =
-                kind.map(StorageView::trouble).orElse("no report received; check that its agent is running and is the same version");
-        return trouble.isEmpty() ? Optional.empty() : Optional.of("cannot list the storage on " + member + ": " + trouble);
+        String trouble = kind.map(StorageView::trouble)
+                .orElse("no report received; check that its agent is running and is the same version");
+        return trouble.isEmpty()
+                ? Optional.empty()
+                : Optional.of("cannot list the storage on " + member + ": " + trouble);
     }
 
     /**
@@ -225,7 +230,8 @@ public final class DiscoveryRules {
                     "--" + kind(pattern).replace(":", ""),
                     pattern.substring(kind(pattern).length()),
                     "a pattern that matches storage on this appliance; found: "
-                            + (others.isEmpty() ? "none" : String.join(", ", others)) + "; for details, run: sfo cdp found "
+                            + (others.isEmpty() ? "none" : String.join(", ", others))
+                            + "; for details, run: sfo cdp found "
                             + group.name());
         }
         List<TravelView> more = matching.stream()
@@ -242,7 +248,8 @@ public final class DiscoveryRules {
                     .anyMatch(other ->
                             !other.equals(one) && name(other.found().name()).equals(name(name)));
             String why = one.against().isEmpty() && alike
-                    ? "another match would also be named " + name(name) + "; to choose a name, run: " + take(group, "NAME", name)
+                    ? "another match would also be named " + name(name) + "; to choose a name, run: "
+                            + take(group, "NAME", name)
                     : one.against();
             if (!why.isEmpty()) {
                 against.add(cannot(Weight.BLOCKS, one, why));
@@ -260,7 +267,8 @@ public final class DiscoveryRules {
         return new Reason(
                 "NOT-LOOKED-AT",
                 Weight.WARNS,
-                "cannot check for storage that matches the patterns of group " + group + " but is not in the group: " + why,
+                "cannot check for storage that matches the patterns of group " + group + " but is not in the group: "
+                        + why,
                 "run: sfo cdp found " + group);
     }
 
@@ -311,7 +319,8 @@ public final class DiscoveryRules {
                             "LEFT-BEHIND",
                             Weight.WARNS,
                             name + " matches " + pattern + " of group " + group.name()
-                                    + " but is not a volume of the group and will not fail over", "to add it, run: " + take(group, isName(name(name)) ? name(name) : "NAME", name)
+                                    + " but is not a volume of the group and will not fail over",
+                            "to add it, run: " + take(group, isName(name(name)) ? name(name) : "NAME", name)
                                     + "; to remove the pattern instead, run: sfo group set " + group.name()
                                     + " --no-pattern " + quoted(pattern))));
             group.volumes().stream()

@@ -35,7 +35,8 @@ public final class FenceRules {
                                 r.code(),
                                 r.weight(),
                                 r.text(),
-                                "to fence the appliance even though it still responds, run: sfo failover " + group + " --fence")
+                                "to fence the appliance even though it still responds, run: sfo failover " + group
+                                        + " --fence")
                         : r)
                 .toList();
     }
@@ -69,10 +70,12 @@ public final class FenceRules {
                     "check the fence entry in this appliance's settings, and run: sfo plugin list"));
         }
         return off.filter(is -> is && lives)
-                .map(wrong -> new Reason(
-                        "FENCE-WRONG",
-                        Weight.BLOCKS,
-                        agent + " reports that " + appliance + " is powered off, but " + appliance + " is still responding: " + detail,
-                        "correct the fence entry in this appliance's settings: the device controls a different machine"));
+                .map(
+                        wrong -> new Reason(
+                                "FENCE-WRONG",
+                                Weight.BLOCKS,
+                                agent + " reports that " + appliance + " is powered off, but " + appliance
+                                        + " is still responding: " + detail,
+                                "correct the fence entry in this appliance's settings: the device controls a different machine"));
     }
 }

@@ -197,9 +197,9 @@ public final class GroupRules {
         return Optional.of(new Reason(
                 "DISK-UNGUARDED",
                 Reason.Weight.BLOCKS,
-                String.join(", ", silent)
-                        + " is not responding and may still have a shared disk of the group mounted",
-                "if you have verified that " + String.join(", ", silent) + " is powered off, run: sfo resume " + group.name() + " --reason \"REASON\""));
+                String.join(", ", silent) + " is not responding and may still have a shared disk of the group mounted",
+                "if you have verified that " + String.join(", ", silent) + " is powered off, run: sfo resume "
+                        + group.name() + " --reason \"REASON\""));
     }
 
     /**
@@ -217,7 +217,8 @@ public final class GroupRules {
                         Reason.Weight.BLOCKS,
                         its.servedHere()
                                 ? member + " reports that it is serving the group"
-                                : member + " reports claim " + its.claim().tag() + ", but this appliance has claim " + mine.tag(),
+                                : member + " reports claim " + its.claim().tag() + ", but this appliance has claim "
+                                        + mine.tag(),
                         "on " + member + ", run: sfo status " + its.group()));
             }
         });

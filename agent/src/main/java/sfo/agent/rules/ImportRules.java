@@ -66,7 +66,8 @@ public final class ImportRules {
                                         + "; copy them there first, or specify their location with --root");
                     }
                     if (!names.add(key(share.as(1)))) {
-                        throw new Invalid("name", share.name(), "a name that no other " + share.protocol() + " share uses");
+                        throw new Invalid(
+                                "name", share.name(), "a name that no other " + share.protocol() + " share uses");
                     }
                     taken.add(new Import.Taken(found.file(), found.path(), share, found.lost(), warnings.of(found)));
                 } catch (Invalid e) {
@@ -98,7 +99,9 @@ public final class ImportRules {
             throw new Invalid(
                     "path",
                     found.path(),
-                    "a subdirectory of volume " + root.volume() + ", because the volume's root holds the group's internal files; move the data into a subdirectory such as data, and add --root " + found.path() + "=" + root.volume() + ":data");
+                    "a subdirectory of volume " + root.volume()
+                            + ", because the volume's root holds the group's internal files; move the data into a subdirectory such as data, and add --root "
+                            + found.path() + "=" + root.volume() + ":data");
         }
         Requests.NewShare share = new Requests.NewShare(
                 found.protocol() == Share.Protocol.SMB ? found.name() : name(found, below),

@@ -18,7 +18,17 @@ public final class PassedChecks {
     /** An area, and the prefixes of the reason codes that its checks report. */
     private enum Area {
         BACKUP("config backup", "NO-BACKUP", "BACKUP-"),
-        REPLICAS("replicas", "MIRROR-", "REPLICA", "BY-SNAPSHOTS", "DRBD-", "DISK-", "ZFS-", "VOLUME-", "BACKING-", "CHILD-"),
+        REPLICAS(
+                "replicas",
+                "MIRROR-",
+                "REPLICA",
+                "BY-SNAPSHOTS",
+                "DRBD-",
+                "DISK-",
+                "ZFS-",
+                "VOLUME-",
+                "BACKING-",
+                "CHILD-"),
         NETWORK("network", "NIC-", "MTU-", "PATH-MTU", "GATE", "TAKEN-HERE", "NOT-SERVED"),
         TOOLS("tools", Prerequisites.MISSING, Prerequisites.UPGRADE_NEEDED),
         ACCOUNTS("accounts", "ACCOUNT"),
@@ -93,7 +103,8 @@ public final class PassedChecks {
     }
 
     private void onActive(GroupViews.Known known, GroupDefinition group, String self, boolean complete) {
-        boolean serving = known.waiting().isEmpty() && known.state().openOperation().isEmpty();
+        boolean serving =
+                known.waiting().isEmpty() && known.state().openOperation().isEmpty();
         if (complete && serving && !(group.shares().isEmpty() && group.targets().isEmpty())) {
             add(Area.SHARES, "no share or LUN is offline on " + self);
         }

@@ -73,7 +73,8 @@ public final class ReadinessRules {
                         "NO-BACKUP",
                         Weight.BLOCKS,
                         "this appliance has no valid config backup of " + in.from() + ": " + flaw,
-                        "run: sfo backup verify; when " + in.from() + " is back online, on " + in.from() + ", run: sfo backup now")));
+                        "run: sfo backup verify; when " + in.from() + " is back online, on " + in.from()
+                                + ", run: sfo backup now")));
         for (Volume volume : in.group().volumes()) {
             reasons.addAll(mirror(in, volume));
             if (volume.mirrorsAsynchronously()) {
@@ -101,7 +102,8 @@ public final class ReadinessRules {
                 reasons.add(new Reason(
                         "NIC-MISSING",
                         Weight.BLOCKS,
-                        "interface " + slot.slot() + " requires NIC " + (nic == null ? "(none specified)" : nic.device())
+                        "interface " + slot.slot() + " requires NIC "
+                                + (nic == null ? "(none specified)" : nic.device())
                                 + " of " + appliance + ", which does not exist; available NICs: "
                                 + String.join(", ", devices),
                         "to see the configured NICs, run: sfo group show " + group.name()));
@@ -152,7 +154,8 @@ public final class ReadinessRules {
                 List.of(new Reason(
                         "MIRROR-UNFIT",
                         Weight.BLOCKS,
-                        "the local replica of volume " + volume.name() + " is not usable: it has been " + state.sync() + " since " + since(state)
+                        "the local replica of volume " + volume.name() + " is not usable: it has been " + state.sync()
+                                + " since " + since(state)
                                 + (state.detail().isEmpty() ? "" : " (" + state.detail() + ")"),
                         ReplicaRules.unusable(in.self(), state)
                                 .map(Reason::mend)
@@ -186,7 +189,8 @@ public final class ReadinessRules {
                                 .map(end -> end.getKey() + " dates from " + end.getValue())
                                 .collect(Collectors.joining(", "))
                         + "; data that spans volumes, such as a database's log and tables, may be inconsistent",
-                "to fail over with the local data, run: sfo failover " + in.group().name() + " --accept-loss; then check the data that spans volumes"));
+                "to fail over with the local data, run: sfo failover "
+                        + in.group().name() + " --accept-loss; then check the data that spans volumes"));
     }
 
     /** Until when it has what its primary had; empty if it is not whole. */
@@ -203,8 +207,10 @@ public final class ReadinessRules {
         return List.of(new Reason(
                 state.sync() == Sync.REPLICATING ? BY_SNAPSHOTS : BEHIND,
                 Weight.LOSSY,
-                "the local replica of volume " + volume.name() + " is the snapshot taken at " + since(state) + ": later writes on " + in.from() + " are missing",
-                "to fail over with the local data, run: sfo failover " + in.group().name() + " --accept-loss; the missing writes are saved as a split-brain copy on "
+                "the local replica of volume " + volume.name() + " is the snapshot taken at " + since(state)
+                        + ": later writes on " + in.from() + " are missing",
+                "to fail over with the local data, run: sfo failover "
+                        + in.group().name() + " --accept-loss; the missing writes are saved as a split-brain copy on "
                         + in.from() + " when it returns"));
     }
 
@@ -213,7 +219,10 @@ public final class ReadinessRules {
         return new Reason(
                 BEHIND,
                 Weight.LOSSY,
-                "the local replica of volume " + volume.name() + " is out of date: the primary on " + in.from() + " has been standalone since " + since(alone), "to fail over and lose the writes since then, run: sfo failover " + in.group().name() + " --accept-loss");
+                "the local replica of volume " + volume.name() + " is out of date: the primary on " + in.from()
+                        + " has been standalone since " + since(alone),
+                "to fail over and lose the writes since then, run: sfo failover "
+                        + in.group().name() + " --accept-loss");
     }
 
     /** A replica may take up to DRBD's ping-int to notice that its link is broken, and its primary may have told so before. */
@@ -246,7 +255,9 @@ public final class ReadinessRules {
                 "the local replica of volume " + volume.name() + " may be missing writes since " + since(state) + ": "
                         + in.from() + " last responded at "
                         + in.lastSign().map(Instant::toString).orElse("an unknown time")
-                        + (saidAlone ? " and had continued standalone" : ", and there is no proof that it stopped when replication did"),
+                        + (saidAlone
+                                ? " and had continued standalone"
+                                : ", and there is no proof that it stopped when replication did"),
                 check + "; to fail over with the local data, run: sfo failover "
                         + in.group().name() + " --accept-loss"));
     }
@@ -281,9 +292,13 @@ public final class ReadinessRules {
                 reasons.add(new Reason(
                         "DISK-UNGUARDED",
                         Weight.BLOCKS,
-                        "volume " + volume.name() + " is on " + volume.shared().orElseThrow() + ", which is shared with " + dossier.appliance() + "; an unresponsive appliance may still be writing, and nothing blocks its writes: " + why,
+                        "volume " + volume.name() + " is on " + volume.shared().orElseThrow()
+                                + ", which is shared with " + dossier.appliance()
+                                + "; an unresponsive appliance may still be writing, and nothing blocks its writes: "
+                                + why,
                         "add fence { agent = … } to the entry of " + dossier.appliance()
-                                + " in this appliance's settings; or, if you have verified that " + dossier.appliance() + " is powered off, run: sfo failover "
+                                + " in this appliance's settings; or, if you have verified that " + dossier.appliance()
+                                + " is powered off, run: sfo failover "
                                 + group.name() + " --override \"REASON\""));
             }
         }
@@ -301,7 +316,8 @@ public final class ReadinessRules {
             reasons.add(new Reason(
                     "DEATH-UNPROVED",
                     Weight.BLOCKS,
-                    "cannot confirm that " + dossier.appliance() + " is down: no probe in the liveness report is conclusive",
+                    "cannot confirm that " + dossier.appliance()
+                            + " is down: no probe in the liveness report is conclusive",
                     "check this appliance's network cables; or, if you have verified that " + dossier.appliance()
                             + " is powered off, run: sfo failover " + group.name() + " --override \"REASON\""));
         }

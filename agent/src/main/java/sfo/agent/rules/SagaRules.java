@@ -258,7 +258,10 @@ public final class SagaRules {
         for (Step step : state.marked(Mark.WAITING)) {
             if (step.after().stream().allMatch(id -> isOver(state, id))) {
                 boolean late = step.phase() == Phase.OPEN && state.needsPermit() && !mayOpen;
-                acts.add(late ? new Act.Fail(step, "the handover permit expired before the interface could be opened") : new Act.Do(step));
+                acts.add(
+                        late
+                                ? new Act.Fail(step, "the handover permit expired before the interface could be opened")
+                                : new Act.Do(step));
             }
         }
         if (acts.isEmpty() && !underWay) {
@@ -266,7 +269,8 @@ public final class SagaRules {
             acts.add(
                     never.isEmpty()
                             ? new Act.End(Outcome.DONE, List.of())
-                            : new Act.TurnBack(never.get(0).resource().title() + ": depends on a step that cannot complete"));
+                            : new Act.TurnBack(
+                                    never.get(0).resource().title() + ": depends on a step that cannot complete"));
         }
         return acts;
     }

@@ -195,7 +195,8 @@ public record SagaState(
         SagaState doubtful = this;
         for (Step step : opened.map(o -> o.plan().steps()).orElse(List.of())) {
             if (mark(step) != Mark.DONE && mark(step) != Mark.UNDONE) {
-                doubtful = doubtful.mark(step.id(), Mark.FAILED, "the journal has no record of this step's result", 0, 0);
+                doubtful =
+                        doubtful.mark(step.id(), Mark.FAILED, "the journal has no record of this step's result", 0, 0);
             }
         }
         return doubtful;

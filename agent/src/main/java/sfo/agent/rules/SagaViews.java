@@ -111,7 +111,8 @@ public final class SagaViews {
         return back || state.lostWhileOpen(opened.boot())
                 ? Answer.of(
                                 ExitCode.NEEDS_ATTENTION,
-                                undone + "; clients may already have written, so " + self + " remains the active appliance of group " + group
+                                undone + "; clients may already have written, so " + self
+                                        + " remains the active appliance of group " + group
                                         + " and serves it once another member confirms this; if no other member is running, run: sfo resume "
                                         + group)
                         .with(view)

@@ -59,6 +59,7 @@ public final class SidesRules {
         String at = different.stream().limit(5).map(String::valueOf).collect(Collectors.joining(", "));
         return "volume " + volume + " differs between " + here + " and " + there + ": "
                 + (different.size() < ENOUGH ? "" : "at least ") + different.size() + " blocks differ, at byte " + at
-                + (different.size() > 5 ? ", …" : "") + "; if a file system check shows that the data on " + here + " is correct, run: sfo cdp resync " + volume;
+                + (different.size() > 5 ? ", …" : "") + "; if a file system check shows that the data on " + here
+                + " is correct, run: sfo cdp resync " + volume;
     }
 }

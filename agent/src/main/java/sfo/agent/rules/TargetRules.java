@@ -43,7 +43,8 @@ public final class TargetRules {
             throw new Invalid(
                     "clients of target " + target.name(),
                     String.join(", ", target.clients()),
-                    "initiator names instead: group " + d.name() + " uses the kernel's iSCSI target, which cannot restrict access by address");
+                    "initiator names instead: group " + d.name()
+                            + " uses the kernel's iSCSI target, which cannot restrict access by address");
         }
         return target;
     }
@@ -61,12 +62,16 @@ public final class TargetRules {
                 .toList();
         List<Lun> luns = added(d, was.name(), kept, c.added(), serials);
         if (luns.isEmpty()) {
-            throw new Invalid("LUN", numbers(was), "at least one LUN to remain; to remove the whole target, run: sfo target destroy");
+            throw new Invalid(
+                    "LUN",
+                    numbers(was),
+                    "at least one LUN to remain; to remove the whole target, run: sfo target destroy");
         }
         Optional<String> user =
                 c.chap().map(chap -> chap.map(Requests.Chap::user)).orElse(was.chapUser());
         if (c.chap().flatMap(chap -> chap).isPresent() && user.equals(was.chapUser())) {
-            throw new Invalid("CHAP user", user.get(), "a new user name; changing the secret requires a different user");
+            throw new Invalid(
+                    "CHAP user", user.get(), "a new user name; changing the secret requires a different user");
         }
         user.ifPresent(name -> freeUser(d, was.name(), name));
         return admitting(
@@ -102,7 +107,9 @@ public final class TargetRules {
             }
             if (other.iqn().equals(target.iqn())) {
                 throw new Invalid(
-                        "IQN", target.iqn(), "an IQN that target " + other.name() + " does not already use; specify another with --iqn");
+                        "IQN",
+                        target.iqn(),
+                        "an IQN that target " + other.name() + " does not already use; specify another with --iqn");
             }
             if (other.id() == target.id()) {
                 throw meanwhile(target.name());
@@ -153,7 +160,8 @@ public final class TargetRules {
                         "target",
                         name,
                         d.targets().isEmpty()
-                                ? "a target of group " + d.name() + ", which has none; to create one, run: sfo target create"
+                                ? "a target of group " + d.name()
+                                        + ", which has none; to create one, run: sfo target create"
                                 : "one of "
                                         + d.targets().stream()
                                                 .map(IscsiTarget::name)

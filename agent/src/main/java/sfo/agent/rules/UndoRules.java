@@ -50,7 +50,8 @@ public final class UndoRules {
                         "split brain: " + to + " has writes on volume " + state.volume() + " since "
                                 + state.since().map(Object::toString).orElse("an unknown time")
                                 + " that this appliance never received",
-                        "to discard those writes (they are saved as a split-brain copy), run: sfo undo " + group + " --accept-loss"));
+                        "to discard those writes (they are saved as a split-brain copy), run: sfo undo " + group
+                                + " --accept-loss"));
             }
             ReplicaRules.unusable(to, state).ifPresent(reasons::add);
         }
@@ -137,7 +138,10 @@ public final class UndoRules {
         for (String member : group.members()) {
             if (!member.equals(self) && !heard.contains(member)) {
                 reasons.add(new Reason(
-                        "MEMBER-SILENT", Weight.BLOCKS, "appliance " + member + " is not responding", "if its agent is stopped, on " + member + ", run: sfo agent"));
+                        "MEMBER-SILENT",
+                        Weight.BLOCKS,
+                        "appliance " + member + " is not responding",
+                        "if its agent is stopped, on " + member + ", run: sfo agent"));
             }
         }
         for (String witness : group.witnesses()) {
@@ -145,7 +149,8 @@ public final class UndoRules {
                 reasons.add(new Reason(
                         "WITNESS-SILENT",
                         Weight.WARNS,
-                        "witness " + witness + " is not responding", "if its agent is stopped, on " + witness + ", run: sfo agent"));
+                        "witness " + witness + " is not responding",
+                        "if its agent is stopped, on " + witness + ", run: sfo agent"));
             }
         }
         if (group.former().isPresent()) {
@@ -153,14 +158,16 @@ public final class UndoRules {
                     "TERMS-CHANGE",
                     Weight.WARNS,
                     "the group's quorum settings (members, witnesses or lease) are being changed; both the old and the new settings apply until a majority of voters confirms the change",
-                    "to check the other voters, run: sfo members; to cancel the change, specify the old settings again with: sfo group set " + group.name()));
+                    "to check the other voters, run: sfo members; to cancel the change, specify the old settings again with: sfo group set "
+                            + group.name()));
         }
         for (MirrorState state : mirrors) {
             if (state.sync() != Sync.REPLICATING) {
                 reasons.add(new Reason(
                         "MIRROR-BEHIND",
                         Weight.LOSSY,
-                        "volume " + state.volume() + " is not up to date on the standby: it has been " + state.sync() + " since "
+                        "volume " + state.volume() + " is not up to date on the standby: it has been " + state.sync()
+                                + " since "
                                 + state.since().map(Object::toString).orElse("an unknown time"),
                         "for details, run: sfo cdp show " + group.name() + "/" + state.volume()));
             }

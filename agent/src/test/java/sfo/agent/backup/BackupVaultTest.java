@@ -229,7 +229,8 @@ class BackupVaultTest {
                         "- files.x: \"1\"",
                         "+ files.y: \"2\"",
                         "  groups[media].shares[films].readOnly: false -> true");
-        assertThatThrownBy(() -> vault.diff("a", 1, 9)).hasMessageContaining("expected one of [1, 2]; see: sfo backup list");
+        assertThatThrownBy(() -> vault.diff("a", 1, 9))
+                .hasMessageContaining("expected one of [1, 2]; see: sfo backup list");
     }
 
     @Test

@@ -107,7 +107,8 @@ class BackupsTest {
         assertThat(b().<Backups.Verified>ask(Backups.VerifyNow::new)).isEqualTo(new Backups.Verified(2, List.of()));
         assertThatThrownBy(() -> b().<Inventory>ask(r -> new Backups.Show("a", 7, r)))
                 .isInstanceOf(ExecutionException.class)
-                .hasMessageContaining("no valid config backup 7 of a is stored on this appliance; expected one of [1, 2]");
+                .hasMessageContaining(
+                        "no valid config backup 7 of a is stored on this appliance; expected one of [1, 2]");
     }
 
     @Test
@@ -313,7 +314,8 @@ class BackupsTest {
         Backups.Sent sent = a().ask(Backups.BackupNow::new);
         assertThat(sent.outcomes()).singleElement().satisfies(o -> {
             assertThat(o.fate()).isEqualTo(Backups.Fate.REFUSED);
-            assertThat(o.detail()).contains("was not issued by this cluster's certificate authority", "keeps its previous backup");
+            assertThat(o.detail())
+                    .contains("was not issued by this cluster's certificate authority", "keeps its previous backup");
         });
         assertThat(b().<Backups.Found>ask(r -> new Backups.NewestFor("a", "media", r))
                         .inventory())

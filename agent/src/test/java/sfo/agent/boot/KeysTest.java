@@ -32,6 +32,19 @@ class KeysTest {
     }
 
     @Test
+    void aCertificateCarriesAHostNameUnchanged() {
+        Keys.make(folder, List.of("NAS1.example.com"));
+
+        assertThatCode(() -> Tls.check(TestKeys.in(folder, "NAS1.example.com"), "NAS1.example.com"))
+                .doesNotThrowAnyException();
+    }
+
+    @Test
+    void anApplianceCannotBeNamedAfterTheAuthorityFiles() {
+        assertThatThrownBy(() -> Keys.make(folder, List.of("ca"))).isInstanceOf(Invalid.class);
+    }
+
+    @Test
     void whatIsMadePassesTheCheckAndIsForItsOwnerOnly() throws IOException {
         assertThatCode(() -> Tls.check(TestKeys.in(folder, "a"), "a")).doesNotThrowAnyException();
         assertThat(Tls.context(TestKeys.in(folder, "b")).getProtocol()).isEqualTo("TLSv1.3");

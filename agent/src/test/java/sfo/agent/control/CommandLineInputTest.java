@@ -31,7 +31,10 @@ class CommandLineInputTest {
     @ParameterizedTest
     @ValueSource(strings = {"version --json", "--version --json"})
     void printsTheVersionAsJson(String command) throws Exception {
-        String version = Json.MAPPER.readTree(outputWithoutAgent(command)).path("version").asText();
+        String version = Json.MAPPER
+                .readTree(outputWithoutAgent(command))
+                .path("version")
+                .asText();
         assertThat(outputWithoutAgent("version")).isEqualTo("sfo " + version + "\n");
     }
 
@@ -113,7 +116,8 @@ class CommandLineInputTest {
         "2000000000000B, 2000000000000"
     })
     void parsesVolumeSizes(String size, long bytes) {
-        assertThat(console.words(agent, "cdp", "create", "g1/x", "--size", size)).isZero();
+        assertThat(console.words(agent, "cdp", "create", "g1/x", "--size", size))
+                .isZero();
         assertThat(((Requests.NewVolume) agent.asked.get(0)).bytes()).isEqualTo(bytes);
     }
 
@@ -145,7 +149,11 @@ class CommandLineInputTest {
                         target -> assertThat(target.luns())
                                 .extracting(Requests.NewLun::bytes)
                                 .containsExactly(1126L << 20, 16_999_936L));
-        assertThat(((Requests.NewService) agent.asked.get(1)).service().selection().bytes()).isEqualTo(1536);
+        assertThat(((Requests.NewService) agent.asked.get(1))
+                        .service()
+                        .selection()
+                        .bytes())
+                .isEqualTo(1536);
     }
 
     @Test
@@ -157,7 +165,13 @@ class CommandLineInputTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"share create g1 x --nfs", "share set g1 docs", "target create g1 x --size 1G", "target set g1 vm"})
+    @ValueSource(
+            strings = {
+                "share create g1 x --nfs",
+                "share set g1 docs",
+                "target create g1 x --size 1G",
+                "target set g1 vm"
+            })
     void storesDottedMasksOfClientsAsPrefixes(String command) {
         run(command + " --client 10.0.0.0/255.255.254.0 --client fd77::/64 --client 10.1.0.7");
 

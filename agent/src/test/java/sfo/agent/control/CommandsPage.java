@@ -61,9 +61,15 @@ final class CommandsPage {
         Map<String, String> sections = new LinkedHashMap<>();
         sections.put("index", index());
         sections.put("common-options", table(List.of("Option", "Meaning"), commonOptions));
-        sections.put("commands", String.join("\n", commands.stream().map(this::section).toList()));
+        sections.put(
+                "commands",
+                String.join("\n", commands.stream().map(this::section).toList()));
         sections.put("exit-codes", exitCodes(root));
-        sections.put("nmc", table(List.of("NMC form", "Equivalent"), NMC_FORMS.stream().map(CommandsPage::nmc).toList()));
+        sections.put(
+                "nmc",
+                table(
+                        List.of("NMC form", "Equivalent"),
+                        NMC_FORMS.stream().map(CommandsPage::nmc).toList()));
         return sections;
     }
 
@@ -88,7 +94,8 @@ final class CommandsPage {
     /** The options that most commands have with the same description. */
     private static List<List<String>> commonOptions(List<CommandSpec> commands) {
         Map<List<String>, Integer> counts = new LinkedHashMap<>();
-        commands.stream().flatMap(command -> command.options().stream())
+        commands.stream()
+                .flatMap(command -> command.options().stream())
                 .filter(option -> !option.hidden())
                 .forEach(option -> counts.merge(row(option), 1, Integer::sum));
         return counts.entrySet().stream()
@@ -101,10 +108,11 @@ final class CommandsPage {
     private static CommandSpec program(CommandSpec command) {
         return switch (command.qualifiedName()) {
             case "sfo agent" -> new CommandLine(Main.class).getCommandSpec();
-            case "sfo agent keys" -> children(new CommandLine(Main.class).getCommandSpec()).stream()
-                    .filter(child -> child.name().equals("keys"))
-                    .findFirst()
-                    .orElseThrow();
+            case "sfo agent keys" ->
+                children(new CommandLine(Main.class).getCommandSpec()).stream()
+                        .filter(child -> child.name().equals("keys"))
+                        .findFirst()
+                        .orElseThrow();
             case "sfo demo" -> new CommandLine(Demo.class).getCommandSpec();
             default -> command;
         };
@@ -113,8 +121,14 @@ final class CommandsPage {
     private String index() {
         List<List<String>> rows = new ArrayList<>();
         for (CommandSpec command : children(root)) {
-            String subcommands = String.join(", ", children(command).stream().map(child -> link(child.name(), child)).toList());
-            String summary = lines(command.usageMessage().description()).stream().findFirst().orElse("");
+            String subcommands = String.join(
+                    ", ",
+                    children(command).stream()
+                            .map(child -> link(child.name(), child))
+                            .toList());
+            String summary = lines(command.usageMessage().description()).stream()
+                    .findFirst()
+                    .orElse("");
             rows.add(List.of(link(command.qualifiedName(), command), escape(summary), subcommands));
         }
         return table(List.of("Command", "Description", "Subcommands"), rows);
@@ -126,20 +140,29 @@ final class CommandsPage {
 
     private String section(CommandSpec command) {
         CommandSpec program = program(command);
-        List<ArgSpec> arguments = Stream.<ArgSpec>concat(program.positionalParameters().stream(), program.options().stream())
+        List<ArgSpec> arguments = Stream.<ArgSpec>concat(
+                        program.positionalParameters().stream(), program.options().stream())
                 .filter(argument -> !argument.hidden() && !isCommon(argument))
                 .toList();
         List<String> parts = new ArrayList<>();
-        parts.add((command.qualifiedName().split(" ", -1).length == 2 ? "## " : "### ") + command.qualifiedName() + "\n");
+        parts.add(
+                (command.qualifiedName().split(" ", -1).length == 2 ? "## " : "### ") + command.qualifiedName() + "\n");
         parts.add(synopsis(command, arguments));
-        parts.addAll(paragraphs(longer(command.usageMessage().description(), program.usageMessage().description())));
+        parts.addAll(paragraphs(longer(
+                command.usageMessage().description(), program.usageMessage().description())));
         if (command.aliases().length > 0) {
-            parts.add("Alias: " + String.join(", ", Stream.of(command.aliases()).map(Markdown::code).toList()) + "\n");
+            parts.add("Alias: "
+                    + String.join(
+                            ", ",
+                            Stream.of(command.aliases()).map(Markdown::code).toList()) + "\n");
         }
         if (!arguments.isEmpty()) {
-            parts.add(table(List.of("Argument", "Meaning"), arguments.stream().map(CommandsPage::row).toList()));
+            parts.add(table(
+                    List.of("Argument", "Meaning"),
+                    arguments.stream().map(CommandsPage::row).toList()));
         }
-        parts.addAll(paragraphs(longer(command.usageMessage().footer(), program.usageMessage().footer())));
+        parts.addAll(paragraphs(
+                longer(command.usageMessage().footer(), program.usageMessage().footer())));
         Map<String, String> exitCodes = program.usageMessage().exitCodeList();
         if (!exitCodes.isEmpty() && !exitCodes.equals(root.usageMessage().exitCodeList())) {
             parts.add(exitCodes(program));
@@ -175,8 +198,10 @@ final class CommandsPage {
     }
 
     private static String usage(ArgSpec argument) {
-        String text = argument instanceof OptionSpec option ? option.longestName() + value(option) : argument.paramLabel();
-        boolean required = argument instanceof PositionalParamSpec ? argument.arity().min() > 0 : argument.required();
+        String text =
+                argument instanceof OptionSpec option ? option.longestName() + value(option) : argument.paramLabel();
+        boolean required =
+                argument instanceof PositionalParamSpec ? argument.arity().min() > 0 : argument.required();
         return (required ? text : "[" + text + "]") + (argument.isMultiValue() ? "..." : "");
     }
 
@@ -190,7 +215,8 @@ final class CommandsPage {
     private static List<String> row(ArgSpec argument) {
         String name = argument.paramLabel();
         if (argument instanceof OptionSpec option) {
-            String negated = option.negatable() ? ", --no-" + option.longestName().substring(2) : "";
+            String negated =
+                    option.negatable() ? ", --no-" + option.longestName().substring(2) : "";
             name = String.join(", ", option.names()) + negated + value(option);
         }
         return List.of(code(name), escape(String.join(" ", lines(argument.description()))));
@@ -218,7 +244,8 @@ final class CommandsPage {
 
     /** Expands picocli's format specifiers. */
     private static List<String> lines(String... text) {
-        return List.of(String.join("\n", text).replace("%n", "\n").replace("%%", "%").split("\n", -1));
+        return List.of(
+                String.join("\n", text).replace("%n", "\n").replace("%%", "%").split("\n", -1));
     }
 
     private static String exitCodes(CommandSpec command) {

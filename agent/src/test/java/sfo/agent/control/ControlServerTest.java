@@ -105,7 +105,7 @@ class ControlServerTest {
         try (SocketChannel channel = send(connect(), STATUS)) {
             List<Frame> frames = frames(channel);
             assertThat(exit(frames)).isZero();
-            assertThat(told(frames)).contains("g1     DEGRADED");
+            assertThat(told(frames)).contains("Group g1: DEGRADED");
         }
     }
 
@@ -355,7 +355,7 @@ class ControlServerTest {
         Process status = client("status");
         String out = new String(status.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(status.waitFor(20, TimeUnit.SECONDS)).isTrue();
-        assertThat(out).contains("g1     DEGRADED");
+        assertThat(out).contains("Group g1: DEGRADED");
         assertThat(status.exitValue()).isZero();
     }
 

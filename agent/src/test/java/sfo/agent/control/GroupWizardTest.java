@@ -132,7 +132,7 @@ class GroupWizardTest {
     @CsvSource(delimiter = '|', textBlock = """
             --address 10.77.0.101/24 | --address 10.77.0.0/24     | network or broadcast
             --address 10.77.0.101/24 | --address 10.77.0.255/24   | broadcast
-            --address 10.77.0.101/24 | --address 10.77.0.101/33   | prefix from 1 to 32
+            --address 10.77.0.101/24 | --address 10.77.0.101/33   | prefix length from 1 to 32
             --address 10.77.0.101/24 | --address 10.77.0.101      | --mask
             --address 10.77.0.101/24 | --address 10.77.0.1001/24  | literal
             --address 10.77.0.101/24 | --address localhost/24     | literal
@@ -159,7 +159,7 @@ class GroupWizardTest {
             -y                       | -y --route 10.9.0.0/16=10.78.0.1 | next hop
             -y                       | -y -m 01:00:5e:00:00:01    | multicast
             -y                       | -y --fo1-address 10.78.0.1/24 | --fo1-nic
-            group create g2          | group create G2            | 1 to 32 of a-z
+            group create g2          | group create G2            | 1 to 32 lower-case
             """)
     void everyRuleNamesWhatItExpected(String good, String bad, String expected) {
         assertThat(COMPLETE).contains(good);

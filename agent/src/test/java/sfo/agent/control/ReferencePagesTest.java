@@ -72,14 +72,19 @@ class ReferencePagesTest {
 
     @Test
     void theCatalogueListsExactlyTheReasonCodesInTheSource() throws IOException {
-        Set<String> used = matches(REASON_CODE).stream().map(match -> match.group(1)).collect(Collectors.toCollection(TreeSet::new));
+        Set<String> used = matches(REASON_CODE).stream()
+                .map(match -> match.group(1))
+                .collect(Collectors.toCollection(TreeSet::new));
         assertThat(Stream.of(ReasonCode.values()).map(ReasonCode::code)).containsExactlyInAnyOrderElementsOf(used);
     }
 
     @Test
     void theCatalogueListsTheWeightsInTheSource() throws IOException {
-        assertThat(matches(CODE_AND_WEIGHT)).hasSizeGreaterThan(30).allSatisfy(match ->
-                assertThat(ReasonCode.valueOf(match.group(1).replace('-', '_')).weights())
+        assertThat(matches(CODE_AND_WEIGHT))
+                .hasSizeGreaterThan(30)
+                .allSatisfy(match -> assertThat(
+                                ReasonCode.valueOf(match.group(1).replace('-', '_'))
+                                        .weights())
                         .as(match.group(1))
                         .contains(Reason.Weight.valueOf(match.group(2))));
     }
@@ -96,8 +101,11 @@ class ReferencePagesTest {
     void theHelpListsEveryExitCode() {
         Stream<String> known = Stream.of(ExitCode.values()).map(exit -> String.valueOf(exit.code()));
         assertThat(Stream.concat(known, Stream.of("130")))
-                .containsExactlyInAnyOrderElementsOf(
-                        Words.tree(80, verb -> {}).getCommandSpec().usageMessage().exitCodeList().keySet());
+                .containsExactlyInAnyOrderElementsOf(Words.tree(80, verb -> {})
+                        .getCommandSpec()
+                        .usageMessage()
+                        .exitCodeList()
+                        .keySet());
     }
 
     private static String weights(ReasonCode reason) {
@@ -135,6 +143,9 @@ class ReferencePagesTest {
         if (Boolean.getBoolean("sfo.manual.write")) {
             Files.writeString(page, expected);
         }
-        assertThat(page).as("%s is out of date. To regenerate it, run: %s", name, REGENERATE).usingCharset(StandardCharsets.UTF_8).hasContent(expected);
+        assertThat(page)
+                .as("%s is out of date. To regenerate it, run: %s", name, REGENERATE)
+                .usingCharset(StandardCharsets.UTF_8)
+                .hasContent(expected);
     }
 }

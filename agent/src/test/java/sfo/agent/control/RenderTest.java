@@ -257,16 +257,28 @@ class RenderTest {
             steps.add(new Step(
                     "storage.mount." + name + i,
                     Phase.STORAGE,
-                    new Resource.MountedVolume(name, group.volumes().get(0), "/srv/sfo/" + name + "/" + name, Claim.NONE),
+                    new Resource.MountedVolume(
+                            name, group.volumes().get(0), "/srv/sfo/" + name + "/" + name, Claim.NONE),
                     steps.stream().map(Step::id).filter(id -> !id.endsWith("7")).toList(),
                     5000,
                     false));
         }
-        Views.PlanView plan =
-                new Views.PlanView(new Plan(name, name, "a", steps), "3f9a0c12d4e5", 1250, Optional.of("fence_ipmilan"));
+        Views.PlanView plan = new Views.PlanView(
+                new Plan(name, name, "a", steps), "3f9a0c12d4e5", 1250, Optional.of("fence_ipmilan"));
         Views.GroupView view = FakeOperations.view(group, name);
         Views.SagaView saga = new Views.SagaView(
-                "saga", name, "failover, undo", Claim.NONE, "NEEDS_ATTENTION", name, name, NOW, Optional.of(NOW), List.of(), Optional.empty(), List.of());
+                "saga",
+                name,
+                "failover, undo",
+                Claim.NONE,
+                "NEEDS_ATTENTION",
+                name,
+                name,
+                NOW,
+                Optional.of(NOW),
+                List.of(),
+                Optional.empty(),
+                List.of());
         Views.MemberView member = new Views.MemberView(
                 name, "akka://sfo@[2001:db8:1234:5678::11]:7800", "unreachable", false, true, Optional.of(NOW), true);
         assertThat(List.of(

@@ -97,7 +97,8 @@ class StatusPageTest {
     @Test
     void aBlockingReasonRulesOutAFailover() {
         Reason silent = new Reason("MEMBER-SILENT", Reason.Weight.BLOCKS, "b is not responding", "");
-        assertThat(text(status("a", Sync.REPLICATING, "", silent))).containsPattern("Failover +not ready: MEMBER-SILENT");
+        assertThat(text(status("a", Sync.REPLICATING, "", silent)))
+                .containsPattern("Failover +not ready: MEMBER-SILENT");
     }
 
     @Test

@@ -85,14 +85,14 @@ class WordsTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             failover g1 -m ff:ff:ff:ff:ff:ff        | "ff:ff:ff:ff:ff:ff"     | unicast
-            failover g1 -m 00:00:00:00:00:00        | "00:00:00:00:00:00"     | not zero
+            failover g1 -m 00:00:00:00:00:00        | "00:00:00:00:00:00"     | non-zero
             failover g1 -m 02:77                    | "02:77"                 | six octets
             failover g1 -m none                     | "none"                  | sfo group set g1 -m none
             failover g1 -m                          | -m                      | expected a MAC
             failover g1 --plan xyz                  | "xyz"                   | twelve hex digits
-            failover G/1                            | "G/1"                   | 1 to 32 of a-z
+            failover G/1                            | "G/1"                   | 1 to 32 lower-case
             failover g1 --all                       | --all                   | expected one of them
-            failover g1 --from A!                   | "A!"                    | 1 to 32 of a-z
+            failover g1 --from A!                   | "A!"                    | a host name
             failover                                | GROUP is missing        | g1
             failover g9 -m auto                     | "g9"                    | one of g1
             undo                                    | GROUP is missing        | g1
@@ -103,8 +103,8 @@ class WordsTest {
             group set g1 --lease soon               | "soon"                  | a number of seconds
             group set g1 --lease 3                  | "3"                     | 4 to 120
             group set g1 --witness x                | "x"                     | one of b, a
-            group set g1 --witness a                | "a"                     | who vote anyway
-            group set g1 --no-witness w             | "w"                     | it has none
+            group set g1 --witness a                | "a"                     | members already vote
+            group set g1 --no-witness w             | "w"                     | has none
             group set g1 --lease 5 -m auto          | --lease                 | one change at a time
             group set g1 --lease 5                  | a lease of 5 s          | -y
             status g9                               | "g9"                    | one of g1
@@ -113,23 +113,23 @@ class WordsTest {
             share create g1 x --volume tank         | protocol                | --smb or --nfs
             share create g1 x --smb --path ../etc   | "../etc"                | below the volume's root
             share create g1 x --smb --client 10.0.0 | "10.0.0"                | literal IPv4
-            share create g1 x --smb --client 10.0.0.0/40 | "10.0.0.0/40"      | prefix from 1 to 32
+            share create g1 x --smb --client 10.0.0.0/40 | "10.0.0.0/40"      | prefix length from 1 to 32
             share set g1 docs                       | nothing to change       | --read-only
             share set g1 dogs --read-only           | "dogs"                  | one of docs
             share destroy g1 docs                   | share docs              | -y
-            share import g1 nowhere                 | nowhere"                | a file that is there
+            share import g1 nowhere                 | nowhere"                | an existing file
             share import g1 pom.xml                 | pom.xml"                | exports (/PATH CLIENT
             share import g1 pom.xml --root tank     | "tank"                  | /OLD=VOLUME or /OLD=VOLUME:FOLDER
             share import g1 pom.xml --root /=tonk   | "tonk"                  | one of tank
             share import g1 pom.xml --volume tonk   | "tonk"                  | one of tank
             share import g9 pom.xml                 | "g9"                    | one of g1
-            target create g1 VM --size 1G           | "VM"                    | 1 to 32 of a-z
+            target create g1 VM --size 1G           | "VM"                    | 1 to 32 lower-case
             target create g1 x --size 1M            | "1M"                    | at least 16M
             target create g1 x                      | --size                  | 100G
             target create g1 x --size 1G --volume y | "y"                     | one of tank
             target create g1 x --size 1G --iqn disk | "disk"                  | iqn.YEAR-MONTH.DOMAIN
             target create g1 x --size 1G --iqn iqn.2024-13.a:b | "iqn.2024-13.a:b" | iqn.YEAR-MONTH.DOMAIN
-            target create g1 x --size 1G --initiator me | "me"                | the name that it logs in with
+            target create g1 x --size 1G --initiator me | "me"                | an iSCSI initiator name
             target create g1 x --size 1G --client 10.0.0 | "10.0.0"           | literal IPv4
             target create g1 x --size 1G --client 10.0.0.1 --initiator iqn.1998-01.com.vmware | --initiator | --client
             target create g9 x --size 1G            | "g9"                    | one of g1
@@ -146,20 +146,20 @@ class WordsTest {
             domain join g1 corp.test --dns 10.0.0.1 --password /p --user a%b | "a%…" | without a password
             domain leave g1                         | group g1                | -y
             group set g1 --kernel smb               | "smb"                   | nfs or iscsi
-            group set g1 --kernel iscsi             | serves nothing yet      | vm
+            group set g1 --kernel iscsi             | does not serve yet      | vm
             auto create g1 x --sync --at @daily --to zfs://v/b/c | "tank"     | sfo cdp create --fs zfs
             auto create g1 x --at @daily            | exactly one             | --snap, --scrub, --sync and --tier
             auto create g1 x --sync --tier --at @daily | exactly one          | --sync and --tier
-            auto create g1 x --snap --at @daily     | "0"                     | --keep, --keep-days
-            auto create g1 x --sync --at @daily     | ""                      | /FOLDER, HOST:/FOLDER
-            auto create g1 x --sync --at @daily --to -e | "-e"                | /FOLDER
+            auto create g1 x --snap --at @daily     | "0"                     | --keep or --keep-days
+            auto create g1 x --sync --at @daily     | ""                      | /DIRECTORY, HOST:/DIRECTORY
+            auto create g1 x --sync --at @daily --to -e | "-e"                | /DIRECTORY
             auto create g1 x --sync --at @daily --to vault:x | "vault:x"      | rsync://HOST/MODULE
             auto create g1 x --sync --at @daily --to /a/../b | "/a/../b"      | without '..'
             auto create g1 x --sync --at noon --to /backup | "noon"           | a cron expression of five fields
             auto create g1 x --sync --at @daily --zone Mars --to /b | "Mars"  | Europe/Berlin
             auto create g1 x --sync --at @daily --to /b --path ../c | "../c"  | below the volume's root
-            auto create g1 x --sync --at @daily --to /b --keep 3 | retention  | of a snap
-            auto create g1 x --sync --at @daily --to /b --older-than 3 | selection | of a tier
+            auto create g1 x --sync --at @daily --to /b --keep 3 | retention  | for a --snap service
+            auto create g1 x --sync --at @daily --to /b --older-than 3 | selection | for a --tier service
             auto create g1 x --tier --at @daily --to /b --delete --older-than 3 | "TIER" | SYNC
             auto create g1 x --tier --at @daily --to /b | selection           | --older-than
             auto create g1 x --tier --at @daily --to /b --larger-than big | "big" | a size such as 500K
@@ -194,7 +194,7 @@ class WordsTest {
             cdp create g1 --drbd web-* --size 1G    | pattern                 | --dry-run
             cdp create g1/x --size 1G --dry-run     | --dry-run               | pattern
             cdp found g9                            | "g9"                    | one of g1
-            group set g1 --no-pattern web-*         | "web-*"                 | it has none
+            group set g1 --no-pattern web-*         | "web-*"                 | has none
             group set g1 --no-pattern x -m auto     | --no-pattern            | one change at a time
             cdp enable tonk                         | "tonk"                  | g1/tank
             cdp show tonk                           | "tonk"                  | g1/tank
@@ -254,12 +254,14 @@ class WordsTest {
                         "a", "ALIVE", List.of(new Views.EvidenceView("hello", "ALIVE", "answered in 2 ms")))));
 
         assertThat(script.types(agent, "failover g1")).isEqualTo(3);
-        assertThat(script.out.toString()).contains("evidence on a: ALIVE").contains("answered in 2 ms");
+        assertThat(script.out.toString())
+                .contains("Liveness report for a: ALIVE")
+                .contains("answered in 2 ms");
         assertThat(script.err.toString())
                 .contains("Refused, nothing touched: a lives. (")
                 .contains("PEER-ALIVE")
                 .contains("a answered hello")
-                .contains("-> sfo move g1 --to b");
+                .contains("hint: sfo move g1 --to b");
     }
 
     @Test
@@ -651,8 +653,8 @@ class WordsTest {
     void autoServicesAreShownWithTheirLastRuns() throws Exception {
         assertThat(script.types(agent, "auto list g1")).isZero();
         assertThat(script.out.toString())
-                .containsPattern("g1 +nightly +snap +tank +waiting +2026-11-22T13:00:00Z +failed on a 2h 0m ago")
-                .contains("no space left");
+                .containsPattern("g1 +nightly +snap +tank +waiting +2026-11-22T13:00:00Z +failed on a 2h 0m\\s+ago")
+                .containsPattern("no\\s+space\\s+left");
         FakeConsole none = FakeConsole.script();
         none.types(agent, "show auto-tier");
         assertThat(none.out.toString()).contains("sfo auto create").doesNotContain("nightly");
@@ -701,7 +703,10 @@ class WordsTest {
     void defectOfTheAgentIsShownAsSuch() {
         agent.outcome = CompletableFuture.failedFuture(new NullPointerException("boom"));
         assertThat(script.types(agent, "undo g1")).isEqualTo(5);
-        assertThat(script.err.toString()).contains("internal error").contains("boom").contains("sfo status");
+        assertThat(script.err.toString())
+                .contains("internal error")
+                .contains("boom")
+                .contains("sfo status");
     }
 
     @Test
@@ -726,7 +731,9 @@ class WordsTest {
 
     private static void collect(CommandLine line, String path, List<String> paths) {
         paths.add(path);
-        line.getSubcommands().values().stream().distinct().forEach(sub -> collect(sub, (path + " " + sub.getCommandName()).strip(), paths));
+        line.getSubcommands().values().stream()
+                .distinct()
+                .forEach(sub -> collect(sub, (path + " " + sub.getCommandName()).strip(), paths));
     }
 
     /** Settings of other servers. */
@@ -852,10 +859,10 @@ class WordsTest {
         person.terminal = true;
         CompletableFuture<Integer> watch = CompletableFuture.supplyAsync(() -> person.types(agent, "watch g1"));
         await().until(() -> !person.live.isEmpty());
-        assertThat(person.live.get(0)).containsPattern("g1 +DEGRADED +a +a ");
+        assertThat(person.live.get(0)).containsPattern("Active +a ");
         agent.groups.set(0, FakeOperations.view(FakeOperations.G1, "b"));
         await().until(() -> person.live.size() > 1);
-        assertThat(person.live.get(person.live.size() - 1)).containsPattern("g1 +DEGRADED +b +a ");
+        assertThat(person.live.get(person.live.size() - 1)).containsPattern("Active +b ");
         person.gone.complete(null);
         assertThatThrownBy(watch::join).hasCauseInstanceOf(Console.Gone.class);
     }

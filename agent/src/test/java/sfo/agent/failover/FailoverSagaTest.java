@@ -111,7 +111,7 @@ class FailoverSagaTest {
         assertThat(looked(ref)).isEmpty();
 
         host.there.remove("server");
-        assertThat(looked(ref)).containsExactly("group host server: is no longer in the expected state");
+        assertThat(looked(ref)).containsExactly("network namespace server: is no longer in the expected state");
         assertThat(host.there).doesNotContain("server");
         assertThat(looked(ref)).isEmpty();
         assertThat(host.there).contains("server");
@@ -124,7 +124,7 @@ class FailoverSagaTest {
 
         host.there.add("one");
         host.failing.put("apply server", 1);
-        assertThat(looked(ref)).hasSize(1).allMatch(text -> text.startsWith("group host server: "));
+        assertThat(looked(ref)).hasSize(1).allMatch(text -> text.startsWith("network namespace server: "));
         assertThat(looked(ref)).isEmpty();
         host.failing.put("inspect one", 1);
         assertThat(looked(ref)).hasSize(1).allMatch(text -> text.contains("probe failed"));
@@ -191,7 +191,7 @@ class FailoverSagaTest {
         start("boot");
         SagaEvent.Ended ended = ended().ended().orElseThrow();
         assertThat(ended.outcome()).isEqualTo(Outcome.NEEDS_ATTENTION);
-        assertThat(ended.openItems()).hasSize(4).anyMatch(item -> item.startsWith("group host two: running"));
+        assertThat(ended.openItems()).hasSize(4).anyMatch(item -> item.startsWith("network namespace two: running"));
         assertThat(host.acts).isEmpty();
     }
 
@@ -242,7 +242,7 @@ class FailoverSagaTest {
 
         SagaState state = ended();
         assertThat(state.ended().orElseThrow().outcome()).isEqualTo(Outcome.UNDONE);
-        assertThat(state.why()).isEqualTo("group host open: no carrier");
+        assertThat(state.why()).isEqualTo("network namespace open: no carrier");
         assertThat(host.there).isEmpty();
         assertThat(host.changes())
                 .containsExactly("apply one", "apply two", "apply open", "revert open", "revert two", "revert one");
@@ -282,7 +282,9 @@ class FailoverSagaTest {
         SagaEvent.Ended ended = ended().ended().orElseThrow();
         assertThat(ended.outcome()).isEqualTo(Outcome.NEEDS_ATTENTION);
         assertThat(ended.openItems())
-                .containsExactly("group host two: no carrier", "group host one: kept, because of what needs it");
+                .containsExactly(
+                        "network namespace two: no carrier",
+                        "network namespace one: left in place because another resource depends on it");
         assertThat(host.changes().stream().filter("revert two"::equals)).hasSize(3);
         assertThat(host.there).containsExactlyInAnyOrder("one", "two");
     }
@@ -319,7 +321,7 @@ class FailoverSagaTest {
 
         SagaState state = ended();
         assertThat(state.ended().orElseThrow().outcome()).isEqualTo(Outcome.UNDONE);
-        assertThat(state.why()).contains("group host two no longer holds");
+        assertThat(state.why()).contains("network namespace two was no longer in place");
         assertThat(host.changes()).doesNotContain("apply open").containsExactly("revert two", "revert one");
     }
 

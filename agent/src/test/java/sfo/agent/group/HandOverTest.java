@@ -171,7 +171,7 @@ class HandOverTest {
             Answer answer = undo();
             ended(answer, ExitCode.ROLLED_BACK);
             assertThat(answer.text())
-                    .contains("could not be taken down", "fault injected", "b serves group files again");
+                    .contains("failed to stop resources", "fault injected", "b serves group files again");
             assertThat(twins.serving()).containsExactly("b");
             assertThat(twins.known("b").state().claim().generation()).isEqualTo(generation);
         }

@@ -36,8 +36,8 @@ class OperatorsTest {
 
     private final Operators operators = new Operators();
     private final List<String> shown = new ArrayList<>();
-    private final String request = operators.asks(
-            new CompletableFuture<>(), news -> shown.add(news.state() + ": " + news.title()));
+    private final String request =
+            operators.asks(new CompletableFuture<>(), news -> shown.add(news.state() + ": " + news.title()));
 
     private static Step step(String id) {
         return new Step(id, Phase.NETWORK, new Resource.IsolationLease("g1", id), List.of(), 1000, false);

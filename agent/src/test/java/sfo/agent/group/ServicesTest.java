@@ -204,7 +204,7 @@ class ServicesTest {
         CompletableFuture<Answer> first = run(a, "s");
         Answer second = run(a, "t").join();
         assertThat(second.exit()).isEqualTo(ExitCode.BUSY);
-        assertThat(second.text()).contains("auto-service s runs on volume tank");
+        assertThat(second.text()).contains("auto-service s is running on volume tank");
         volume.held.countDown();
         assertThat(first.join().exit()).isEqualTo(ExitCode.DONE);
         assertThat(run(a, "t").join().exit()).isEqualTo(ExitCode.DONE);

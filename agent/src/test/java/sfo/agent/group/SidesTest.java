@@ -82,7 +82,7 @@ class SidesTest {
         assertThat(asked).isEqualTo(3);
         there.set(34, -1L);
         assertThatThrownBy(this::compare)
-                .hasMessageContaining("not the same on a and b: 1 pieces differ, at byte " + (34L << 20));
+                .hasMessageContaining("differs between a and b: 1 blocks differ, at byte " + (34L << 20));
         here.remove(34);
         assertThatThrownBy(this::compare).hasMessageContaining("differ in size");
     }

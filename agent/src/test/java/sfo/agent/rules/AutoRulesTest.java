@@ -250,6 +250,7 @@ class AutoRulesTest {
             assertThat(AutoRules.unseen(sync(to), peers, peer -> true)).contains("b");
             assertThat(AutoRules.unseen(sync(to), peers, "c"::equals)).isEmpty();
         }
+        assertThat(AutoRules.unseen(sync("B:/x"), peers, peer -> true)).contains("b");
         assertThat(AutoRules.unseen(sync("/x"), peers, peer -> true)).isEmpty();
         assertThat(AutoRules.unseen(sync("vault:/x"), peers, peer -> true)).isEmpty();
         assertThat(AutoRules.suspended("files", inZone("UTC"), Optional.empty()))

@@ -217,7 +217,8 @@ class BackupRulesTest {
         assertBad(
                 () -> BackupRules.header(Json.text(header(2, 1, 8))),
                 "format 2, schema 1: this agent supports up to format 1 and schema 1");
-        assertBad(() -> BackupRules.header(Json.text(header(1, 2, 8))), "format 1, schema 2: this agent supports up to");
+        assertBad(
+                () -> BackupRules.header(Json.text(header(1, 2, 8))), "format 1, schema 2: this agent supports up to");
         assertBad(() -> BackupRules.header(Json.text(header(0, 1, 8))), "format 0, schema 1: expected 1 or more");
         assertBad(() -> BackupRules.header(Json.text(header(1, 0, 8))), "format 1, schema 0: expected 1 or more");
         assertBad(
@@ -315,13 +316,24 @@ class BackupRulesTest {
         assertThat(said(later, bad))
                 .satisfiesExactly(Says.reason("BACKUP-MISSING", Reason.Weight.BLOCKS, "1 config backup", "torn", now));
         assertThat(said(later, with, bad, worse))
-                .satisfiesExactly(Says.reason("BACKUP-BAD", Reason.Weight.WARNS, "a/4", "torn", "a/1", NOON.toString(), now), Says.reason("BACKUP-OLD", Reason.Weight.WARNS, NOON.toString(), "15 minutes ago", "at most 15", now));
+                .satisfiesExactly(
+                        Says.reason("BACKUP-BAD", Reason.Weight.WARNS, "a/4", "torn", "a/1", NOON.toString(), now),
+                        Says.reason(
+                                "BACKUP-OLD",
+                                Reason.Weight.WARNS,
+                                NOON.toString(),
+                                "15 minutes ago",
+                                "at most 15",
+                                now));
         assertThat(said(later, without))
-                .satisfiesExactly(Says.reason("BACKUP-LACKS-GROUP", Reason.Weight.BLOCKS, "a/2", NOON.toString(), "media", now));
+                .satisfiesExactly(
+                        Says.reason("BACKUP-LACKS-GROUP", Reason.Weight.BLOCKS, "a/2", NOON.toString(), "media", now));
         assertThat(said(later, with, without))
-                .satisfiesExactly(Says.reason("BACKUP-LACKS-GROUP", Reason.Weight.BLOCKS, "a/1", NOON.toString(), "sfo status media"));
+                .satisfiesExactly(Says.reason(
+                        "BACKUP-LACKS-GROUP", Reason.Weight.BLOCKS, "a/1", NOON.toString(), "sfo status media"));
         assertThat(said(NOON, with, anew))
-                .satisfiesExactly(Says.reason("BACKUP-OLD-LINEAGE", Reason.Weight.WARNS, "media", "a/1", NOON.toString(), now));
+                .satisfiesExactly(
+                        Says.reason("BACKUP-OLD-LINEAGE", Reason.Weight.WARNS, "media", "a/1", NOON.toString(), now));
         Kept badBefore = kept(new BackupRef("a", 1, 1), "", false, Set.of());
         assertThat(said(NOON, badBefore, kept(new BackupRef("a", 1, 2), "x", true, Set.of("media"))))
                 .as("an older bad one is none of today's worries")

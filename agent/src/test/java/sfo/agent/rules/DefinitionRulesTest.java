@@ -123,8 +123,7 @@ class DefinitionRulesTest {
         Views.SurveyView a = new Views.SurveyView("a", List.of(used), List.of());
         Views.SurveyView b = new Views.SurveyView("b", List.of(other), List.of(samba));
 
-        assertThat(DefinitionRules.flaws(GROUP, List.of(a)))
-                .satisfiesExactly(Says.text("b is not responding"));
+        assertThat(DefinitionRules.flaws(GROUP, List.of(a))).satisfiesExactly(Says.text("b is not responding"));
         assertThat(DefinitionRules.flaws(GROUP, List.of(a, b)))
                 .containsExactly(
                         "no NIC \"eth0\" on b: expected one of eth9",
@@ -146,7 +145,9 @@ class DefinitionRulesTest {
                 .as("shared")
                 .isEmpty();
         assertThat(DefinitionRules.flaws(spare, List.of(survey("a", used), survey("b", more, used))))
-                .satisfiesExactly(Says.text("eth0 of a", "spare", "carries the mirrors"), Says.text("eth0 of b", "spare", "carries the mirrors"));
+                .satisfiesExactly(
+                        Says.text("eth0 of a", "spare", "carries the mirrors"),
+                        Says.text("eth0 of b", "spare", "carries the mirrors"));
         assertThat(DefinitionRules.flaws(
                         GROUP, List.of(new Views.SurveyView("a", List.of(more, more), List.of()), survey("b", free))))
                 .containsExactly("no NIC \"eth0\" on a: expected one of eth1, eth1");

@@ -91,7 +91,9 @@ class DiscoveryRulesTest {
     void whatOnlyOneMemberHasTravelsOnlyIfItsKindAllowsThat() {
         SurveyView a = has("a", storage("drbd:", "drbd:web-2"), storage("btrfs:", "btrfs:/tank/home"));
         assertThat(said(travels("a", a, has("b", storage("drbd:"), storage("btrfs:", "btrfs:/tank/home")))))
-                .satisfiesExactly(Says.text("btrfs:/tank/home |", "already exists on b"), Says.text("drbd:web-2 |", "does not exist on b"));
+                .satisfiesExactly(
+                        Says.text("btrfs:/tank/home |", "already exists on b"),
+                        Says.text("drbd:web-2 |", "does not exist on b"));
         assertThat(said(travels("b", a, has("b", storage("btrfs:", "btrfs:/tank/other")))))
                 .satisfiesExactly(Says.text("btrfs:/tank/other |", "only on b", "not the active appliance"));
     }
@@ -159,7 +161,9 @@ class DiscoveryRulesTest {
                 GROUP, "btrfs:/tank/*/vm", travels("a", has("a", two), has("b", storage("btrfs:"))));
         assertThat(alike.against())
                 .extracting(Reason::text)
-                .satisfiesExactly(Says.text("named vm", "sfo cdp create files/NAME --btrfs /tank/a/vm"), Says.text("named vm", "sfo cdp create files/NAME --btrfs /tank/b/vm"));
+                .satisfiesExactly(
+                        Says.text("named vm", "sfo cdp create files/NAME --btrfs /tank/a/vm"),
+                        Says.text("named vm", "sfo cdp create files/NAME --btrfs /tank/b/vm"));
     }
 
     @Test
@@ -175,7 +179,20 @@ class DiscoveryRulesTest {
         List<StorageView> storage = new ArrayList<>(List.of(
                 storage("drbd:", "drbd:web-1", "drbd:web-3", "drbd:other"), storage("btrfs:", "btrfs:/tank/My home")));
         assertThat(DiscoveryRules.findings(List.of(group), group, true, storage))
-                .satisfiesExactly(Says.reason("LEFT-BEHIND", Weight.WARNS, "drbd:web-3", "drbd:web-*", "sfo cdp create files/web-3 --drbd web-3", "sfo group set files --no-pattern 'drbd:web-*'"), Says.reason("LEFT-BEHIND", Weight.WARNS, "btrfs:/tank/My home", "sfo cdp create files/NAME --btrfs '/tank/My home'", "sfo group set files --no-pattern 'btrfs:/tank/*'"));
+                .satisfiesExactly(
+                        Says.reason(
+                                "LEFT-BEHIND",
+                                Weight.WARNS,
+                                "drbd:web-3",
+                                "drbd:web-*",
+                                "sfo cdp create files/web-3 --drbd web-3",
+                                "sfo group set files --no-pattern 'drbd:web-*'"),
+                        Says.reason(
+                                "LEFT-BEHIND",
+                                Weight.WARNS,
+                                "btrfs:/tank/My home",
+                                "sfo cdp create files/NAME --btrfs '/tank/My home'",
+                                "sfo group set files --no-pattern 'btrfs:/tank/*'"));
         assertThat(DiscoveryRules.findings(List.of(group), group, false, storage))
                 .as("what a survivor has for itself travels with nobody else's group")
                 .extracting(Reason::text)

@@ -212,8 +212,14 @@ class GroupClaimsTest {
                                 "b", new Hello.GroupClaim("g", 1, other, false),
                                 "d", new Hello.GroupClaim("g", 1, A3, true),
                                 "e", new Hello.GroupClaim("g", 1, A3, false))))
-                .satisfiesExactly(elsewhere("b", "3-b-other", "3-a-third"), elsewhere("c", "4-c-higher", "3-a-third"), elsewhere("d", "serving"));
+                .satisfiesExactly(
+                        elsewhere("b", "3-b-other", "3-a-third"),
+                        elsewhere("c", "4-c-higher", "3-a-third"),
+                        elsewhere("d", "serving"));
     }
 
-    private static Consumer<Reason> elsewhere(String member, String... named) { return Says.reason("HELD-ELSEWHERE", Reason.Weight.BLOCKS, named).andThen(reason -> assertThat(reason.mend()).contains("on " + member, "sfo status g")); }
+    private static Consumer<Reason> elsewhere(String member, String... named) {
+        return Says.reason("HELD-ELSEWHERE", Reason.Weight.BLOCKS, named)
+                .andThen(reason -> assertThat(reason.mend()).contains("on " + member, "sfo status g"));
+    }
 }

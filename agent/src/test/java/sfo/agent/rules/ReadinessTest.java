@@ -143,7 +143,9 @@ class ReadinessTest {
                     assertThat(reason.code()).isEqualTo("DISK-UNGUARDED");
                     assertThat(reason.text())
                             .contains(
-                                    "volume disk", "/dev/disk/by-id/lun", "shared with a",
+                                    "volume disk",
+                                    "/dev/disk/by-id/lun",
+                                    "shared with a",
                                     "the disk has no persistent reservations");
                     assertThat(reason.mend()).contains("fence {", "--override");
                 });

@@ -51,7 +51,22 @@ class ReasonsTest {
     void readiness() {
         assertThat(assess(tank(Sync.REPLICATING, AT_NOON))).isEmpty();
         assertThat(assess(Map.of(), List.of(), AT_NOON, Optional.of("none was received"), List.of("eth7", "eth8")))
-                .satisfiesExactly(Says.reason("NO-BACKUP", Weight.BLOCKS, "backup of a", "none was received", "sfo backup verify", "on a, run: sfo backup now"), Says.reason("MIRROR-MISSING", Weight.BLOCKS, "tank", "sfo cdp show files/tank"), Says.reason("NIC-MISSING", Weight.BLOCKS, "fo0", "eth0 of b", "eth7, eth8", "sfo group show files"));
+                .satisfiesExactly(
+                        Says.reason(
+                                "NO-BACKUP",
+                                Weight.BLOCKS,
+                                "backup of a",
+                                "none was received",
+                                "sfo backup verify",
+                                "on a, run: sfo backup now"),
+                        Says.reason("MIRROR-MISSING", Weight.BLOCKS, "tank", "sfo cdp show files/tank"),
+                        Says.reason(
+                                "NIC-MISSING",
+                                Weight.BLOCKS,
+                                "fo0",
+                                "eth0 of b",
+                                "eth7, eth8",
+                                "sfo group show files"));
         assertThat(ReadinessRules.assess(new ReadinessRules.Input(
                         GROUP,
                         "c",
@@ -64,30 +79,70 @@ class ReasonsTest {
                         List.of("eth0"),
                         List.of("smbd"),
                         List.of("/etc/fstab:3: tank"))))
-                .satisfiesExactly(Says.reason("NIC-MISSING", Weight.BLOCKS, "fo0", "none specified", "of c", "eth0", "sfo group show files"), Says.reason("ADAPTER-LACKS", Weight.BLOCKS, "smbd", "on c, run: sfo plugin list"), Says.reason("STARTED-AT-BOOT", Weight.BLOCKS, "/etc/fstab:3: tank"));
+                .satisfiesExactly(
+                        Says.reason(
+                                "NIC-MISSING",
+                                Weight.BLOCKS,
+                                "fo0",
+                                "none specified",
+                                "of c",
+                                "eth0",
+                                "sfo group show files"),
+                        Says.reason("ADAPTER-LACKS", Weight.BLOCKS, "smbd", "on c, run: sfo plugin list"),
+                        Says.reason("STARTED-AT-BOOT", Weight.BLOCKS, "/etc/fstab:3: tank"));
     }
 
     @Test
     void replicas() {
         assertThat(assess(tank(Sync.BLOCKED, AT_NOON)))
-                .satisfiesExactly(Says.reason("MIRROR-BEHIND", Weight.LOSSY, "tank", "standalone since " + NOON, "sfo failover files --accept-loss"));
+                .satisfiesExactly(Says.reason(
+                        "MIRROR-BEHIND",
+                        Weight.LOSSY,
+                        "tank",
+                        "standalone since " + NOON,
+                        "sfo failover files --accept-loss"));
         assertThat(assess(tank(Sync.NEW, Optional.empty())))
-                .satisfiesExactly(Says.reason("MIRROR-UNFIT", Weight.BLOCKS, "tank", "NEW since an unknown time", "the daemon said no", "sfo group replace files b b"));
+                .satisfiesExactly(Says.reason(
+                        "MIRROR-UNFIT",
+                        Weight.BLOCKS,
+                        "tank",
+                        "NEW since an unknown time",
+                        "the daemon said no",
+                        "sfo group replace files b b"));
         MirrorState quiet =
                 new MirrorState("files", "tank", Role.SECONDARY, claim(1, "a"), Sync.FAILED, AT_NOON, 0, "", "");
         assertThat(assess(Map.of("tank", quiet)))
                 .extracting(Reason::text)
-                .singleElement().asString().endsWith("FAILED since " + NOON);
-        String show = "sfo cdp show files/tank"; String accept = "sfo failover files --accept-loss";
+                .singleElement()
+                .asString()
+                .endsWith("FAILED since " + NOON);
+        String show = "sfo cdp show files/tank";
+        String accept = "sfo failover files --accept-loss";
         assertThat(assess(tank(Sync.LOST, AT_NOON)))
-                .satisfiesExactly(Says.reason("MIRROR-BEHIND", Weight.LOSSY, "tank", "since " + NOON, "responded at " + NOON, "no proof", show, accept));
+                .satisfiesExactly(Says.reason(
+                        "MIRROR-BEHIND",
+                        Weight.LOSSY,
+                        "tank",
+                        "since " + NOON,
+                        "responded at " + NOON,
+                        "no proof",
+                        show,
+                        accept));
         assertThat(assess(
                         tank(Sync.LOST, Optional.empty()),
                         List.of(mirror(Sync.SYNCING, AT_NOON)),
                         Optional.empty(),
                         Optional.empty(),
                         List.of("eth0")))
-                .satisfiesExactly(Says.reason("MIRROR-BEHIND", Weight.LOSSY, "tank", "since an unknown time", "at an unknown time", "standalone", show, accept));
+                .satisfiesExactly(Says.reason(
+                        "MIRROR-BEHIND",
+                        Weight.LOSSY,
+                        "tank",
+                        "since an unknown time",
+                        "at an unknown time",
+                        "standalone",
+                        show,
+                        accept));
     }
 
     @Test
@@ -187,7 +242,8 @@ class ReasonsTest {
         assertThat(FenceRules.readiness("a", "fence_apc", Optional.of(true), "Status: OFF", true))
                 .hasValueSatisfying(Says.reason("FENCE-WRONG", Weight.BLOCKS, "fence_apc", "Status: OFF"));
         assertThat(FenceRules.readiness("a", "fence_apc", Optional.empty(), "time ran out", true))
-                .hasValueSatisfying(Says.reason("FENCE-SILENT", Weight.BLOCKS, "of a", "time ran out", "sfo plugin list"));
+                .hasValueSatisfying(
+                        Says.reason("FENCE-SILENT", Weight.BLOCKS, "of a", "time ran out", "sfo plugin list"));
     }
 
     @Test
@@ -197,9 +253,13 @@ class ReasonsTest {
         EvidenceView address = new EvidenceView("failover address 10.77.0.100", "ALIVE", "answers");
         assertThat(ReadinessRules.dossier(
                         GROUP, new DossierView("a", "ALIVE", List.of(silent, hello, address)), Map.of()))
-                .satisfiesExactly(Says.reason("PEER-ALIVE", Weight.BLOCKS, "hello 10.77.0.11:7801: answers", "sfo failover files"), Says.reason("ADDRESS-ANSWERS", Weight.BLOCKS, "10.77.0.100: answers", "sfo failover files"));
+                .satisfiesExactly(
+                        Says.reason(
+                                "PEER-ALIVE", Weight.BLOCKS, "hello 10.77.0.11:7801: answers", "sfo failover files"),
+                        Says.reason("ADDRESS-ANSWERS", Weight.BLOCKS, "10.77.0.100: answers", "sfo failover files"));
         assertThat(ReadinessRules.dossier(GROUP, new DossierView("a", "UNKNOWN", List.of(silent)), Map.of()))
-                .satisfiesExactly(Says.reason("DEATH-UNPROVED", Weight.BLOCKS, "a is down", "sfo failover files --override"));
+                .satisfiesExactly(
+                        Says.reason("DEATH-UNPROVED", Weight.BLOCKS, "a is down", "sfo failover files --override"));
         assertThat(ReadinessRules.dossier(GROUP, new DossierView("a", "DEAD", List.of(silent)), Map.of()))
                 .isEmpty();
     }
@@ -238,9 +298,15 @@ class ReasonsTest {
                                 mirror(Sync.FAILED, AT_NOON),
                                 mirror(Sync.LOST, AT_NOON))),
                         "files"))
-                .satisfiesExactly(diverged(NOON.toString()),
+                .satisfiesExactly(
+                        diverged(NOON.toString()),
                         diverged("an unknown time"),
-                        Says.reason("MIRROR-FAILED", Weight.BLOCKS, "tank on a", "the daemon said no", "sfo group replace files a a"));
+                        Says.reason(
+                                "MIRROR-FAILED",
+                                Weight.BLOCKS,
+                                "tank on a",
+                                "the daemon said no",
+                                "sfo group replace files a a"));
     }
 
     private static Consumer<Reason> diverged(String since) {
@@ -281,7 +347,15 @@ class ReasonsTest {
                         List.of(state(Role.PRIMARY, Sync.SOLO, 0), mirror(Sync.FAILED, Optional.empty())),
                         List.of("c"),
                         List.of("1 NFS exports: gone")))
-                .satisfiesExactly(Says.reason("NOT-SERVED", Weight.WARNS, "1 NFS exports: gone", "sfo resume files"), Says.reason("MEMBER-SILENT", Weight.BLOCKS, "appliance b", "on b, run: sfo agent"), Says.reason("MIRROR-BEHIND", Weight.LOSSY, "SOLO since " + NOON, "sfo cdp show files/tank"), Says.reason("MIRROR-BEHIND", Weight.LOSSY, "FAILED since an unknown time", "sfo cdp show files/tank"));
+                .satisfiesExactly(
+                        Says.reason("NOT-SERVED", Weight.WARNS, "1 NFS exports: gone", "sfo resume files"),
+                        Says.reason("MEMBER-SILENT", Weight.BLOCKS, "appliance b", "on b, run: sfo agent"),
+                        Says.reason("MIRROR-BEHIND", Weight.LOSSY, "SOLO since " + NOON, "sfo cdp show files/tank"),
+                        Says.reason(
+                                "MIRROR-BEHIND",
+                                Weight.LOSSY,
+                                "FAILED since an unknown time",
+                                "sfo cdp show files/tank"));
     }
 
     /** The table of what an operator can set aside, and by what. */

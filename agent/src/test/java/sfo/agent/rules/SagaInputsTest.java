@@ -126,7 +126,7 @@ class SagaInputsTest {
         assertThat(failed.events())
                 .containsExactly(
                         new SagaEvent.StepFailed(4, "one", "no carrier", 7, NOW),
-                        new SagaEvent.TurnedBack(5, "group host one: no carrier", NOW),
+                        new SagaEvent.TurnedBack(5, "network namespace one: no carrier", NOW),
                         new SagaEvent.InverseIntended(6, "one", NOW));
         assertThat(failed.acts()).containsExactly(new SagaAct.TellMoved(), new SagaAct.Revert(ONE, 0));
     }
@@ -139,7 +139,8 @@ class SagaInputsTest {
         assertThat(late.events())
                 .containsSubsequence(
                         new SagaEvent.StepDone(4, "one", 7, NOW),
-                        new SagaEvent.StepFailed(5, "open", "the handover permit expired before the interface could be opened", 0, NOW));
+                        new SagaEvent.StepFailed(
+                                5, "open", "the handover permit expired before the interface could be opened", 0, NOW));
         assertThat(late.acts()).doesNotContain(new SagaAct.Apply(open));
         assertThat(late.state().back()).isTrue();
         SagaDecision inTime = SagaRules.on(state, new SagaInput.Applied("one", "", 7), true, false, NOW);
@@ -156,7 +157,10 @@ class SagaInputsTest {
                 .containsExactly(
                         new SagaEvent.InverseFailed(last.state().ordinal() - 1, "one", "busy", 3, NOW),
                         new SagaEvent.Ended(
-                                last.state().ordinal(), Outcome.NEEDS_ATTENTION, List.of("group host one: busy"), NOW));
+                                last.state().ordinal(),
+                                Outcome.NEEDS_ATTENTION,
+                                List.of("network namespace one: busy"),
+                                NOW));
         assertThat(last.acts()).containsExactly(new SagaAct.TellMoved(), new SagaAct.TellEnded());
     }
 
@@ -168,7 +172,8 @@ class SagaInputsTest {
         assertThat(last.events())
                 .containsExactly(
                         new SagaEvent.InverseFailed(ordinal - 2, "one", "busy", 3, NOW),
-                        new SagaEvent.UndoGivenUp(ordinal - 1, "failed to stop resources: group host one: busy", NOW),
+                        new SagaEvent.UndoGivenUp(
+                                ordinal - 1, "failed to stop resources: network namespace one: busy", NOW),
                         new SagaEvent.StepIntended(ordinal, "one", Facts.NOTHING, NOW));
         assertThat(last.acts()).containsExactly(new SagaAct.TellMoved(), new SagaAct.Apply(ONE));
     }
@@ -495,8 +500,8 @@ class SagaInputsTest {
                 .containsExactly(new SagaAct.AdjustBack("the agent was restarted"), new SagaAct.TellMoved());
         SagaDecision booted = on(adjusting(), read(false, false));
         assertThat(booted.events())
-                .containsExactly(new SagaEvent.AdjustEnded(
-                        adjusting().ordinal() + 1, false, "this appliance rebooted", NOW));
+                .containsExactly(
+                        new SagaEvent.AdjustEnded(adjusting().ordinal() + 1, false, "this appliance rebooted", NOW));
         assertThat(booted.acts()).containsExactly(new SagaAct.TellMoved());
         assertThat(booted.state().adjusting()).isEmpty();
     }

@@ -77,7 +77,8 @@ class SagaRulesTest {
         assertThat(SagaRules.next(state, true, false)).isEmpty();
 
         state = state.apply(new SagaEvent.StepDone(6, "two", 7, NOON));
-        assertThat(SagaRules.next(state, true, false)).containsExactly(new Act.TurnBack("group host one: no carrier"));
+        assertThat(SagaRules.next(state, true, false))
+                .containsExactly(new Act.TurnBack("network namespace one: no carrier"));
     }
 
     @Test
@@ -105,7 +106,8 @@ class SagaRulesTest {
         Step open = new Step("open", Phase.OPEN, new Resource.GroupHost("open"), List.of(), 1000, true);
         SagaState handOver = checkpointed(opened(Kind.HAND_OVER, open));
         assertThat(SagaRules.next(handOver, false, false))
-                .containsExactly(new Act.Fail(open, "the handover permit expired before the interface could be opened"));
+                .containsExactly(
+                        new Act.Fail(open, "the handover permit expired before the interface could be opened"));
         assertThat(SagaRules.next(handOver, true, false)).containsExactly(new Act.Do(open));
         SagaState failover = checkpointed(opened(Kind.FAILOVER, open));
         assertThat(SagaRules.next(failover, false, false)).containsExactly(new Act.Do(open));
@@ -115,7 +117,7 @@ class SagaRulesTest {
     void aStepThatWaitsForNothingThatEverEndsIsNotCalledDone() {
         SagaState state = checkpointed(opened(Kind.FAILOVER, step("one", "one-that-is-not-there")));
         assertThat(SagaRules.next(state, true, false))
-                .containsExactly(new Act.TurnBack("group host one: depends on a step that cannot complete"));
+                .containsExactly(new Act.TurnBack("network namespace one: depends on a step that cannot complete"));
     }
 
     @Test
@@ -134,7 +136,9 @@ class SagaRulesTest {
         assertThat(SagaRules.next(state, true, false))
                 .containsExactly(new Act.End(
                         Outcome.NEEDS_ATTENTION,
-                        List.of("group host above: busy", "group host below: left in place because another resource depends on it")));
+                        List.of(
+                                "network namespace above: busy",
+                                "network namespace below: left in place because another resource depends on it")));
     }
 
     @Test
@@ -161,7 +165,7 @@ class SagaRulesTest {
             state = state.apply(new SagaEvent.InverseIntended(state.ordinal() + 1, "mount", NOON))
                     .apply(new SagaEvent.InverseFailed(state.ordinal() + 2, "mount", "busy", attempt, NOON));
         }
-        String why = "failed to stop resources: group host mount: busy";
+        String why = "failed to stop resources: network namespace mount: busy";
         assertThat(SagaRules.next(state, true, false)).containsExactly(new Act.GiveUpUndo(why));
 
         SagaState again = state.apply(new SagaEvent.UndoGivenUp(state.ordinal() + 1, why, NOON));

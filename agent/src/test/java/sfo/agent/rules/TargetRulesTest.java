@@ -58,7 +58,11 @@ class TargetRulesTest {
     void whatIsWrongIsNamedWithWhatWasExpected() {
         refused(() -> TargetRules.made(GROUP, wanted("vm", Optional.empty(), DISK), serials), "\"vm\"", "already use");
         String taken = Sample.target("vm", 4).iqn();
-        refused(() -> TargetRules.made(GROUP, wanted("x", Optional.of(taken), DISK), serials), taken, "target vm ", "--iqn");
+        refused(
+                () -> TargetRules.made(GROUP, wanted("x", Optional.of(taken), DISK), serials),
+                taken,
+                "target vm ",
+                "--iqn");
         refused(
                 () -> TargetRules.made(GROUP, wanted("x", Optional.empty(), new NewLun("pool", 64L << 20)), serials),
                 "\"pool\"",
@@ -141,9 +145,7 @@ class TargetRulesTest {
         GroupDefinition meanwhile =
                 TargetRules.with(GROUP, TargetRules.made(GROUP, wanted("other", Optional.empty(), DISK), serials));
         refused(() -> TargetRules.with(meanwhile, made), "concurrent change", "again");
-        refused(
-                () -> TargetRules.with(Sample.group(), Sample.target("vm", 4), made),
-                "concurrent change", "again");
+        refused(() -> TargetRules.with(Sample.group(), Sample.target("vm", 4), made), "concurrent change", "again");
     }
 
     private static void refused(Runnable change, String... said) {

@@ -41,7 +41,7 @@ class ViewsTest {
         SagaState back = RUNNING.apply(new SagaEvent.TurnedBack(3, "one: no carrier", NOON));
         Answer rolledBack = SagaViews.answer(ended(back, Outcome.UNDONE), false, 1);
         assertThat(rolledBack.exit()).isEqualTo(ExitCode.ROLLED_BACK);
-        assertThat(rolledBack.text()).contains("the host is as before", "one: no carrier");
+        assertThat(rolledBack.text()).contains("rolled back", "one: no carrier");
 
         SagaState stuck = back.apply(
                 new SagaEvent.Ended(4, Outcome.NEEDS_ATTENTION, List.of("mount /x: busy", "volume tank: kept"), NOON));
@@ -60,7 +60,7 @@ class ViewsTest {
         assertThat(SagaViews.answer(undone, false, 5).text()).startsWith("a serves group files again");
         Answer again = SagaViews.answer(ended(checkpointed(opened(Kind.RESUME, step("one"))), Outcome.DONE), true, 5);
         assertThat(again.exit()).isEqualTo(ExitCode.ROLLED_BACK);
-        assertThat(again.text()).isEqualTo("the undo did not come about; b serves group files again");
+        assertThat(again.text()).isEqualTo("the undo failed; b serves group files again");
         SagaState neither = ended(
                 checkpointed(opened(Kind.RESUME, step("one"))).apply(new SagaEvent.TurnedBack(3, "busy", NOON)),
                 Outcome.UNDONE);
@@ -176,7 +176,8 @@ class ViewsTest {
                         "",
                         NOON,
                         Optional.of(NOON.plusSeconds(7)),
-                        List.of(new Views.StepView("one", Phase.STORAGE, "group host one", "waiting", 0, "")),
+                        List.of(new Views.StepView(
+                                "one", Phase.STORAGE, "Create network namespace for one", "waiting", 0, "")),
                         opened.dossier(),
                         List.of("mount /x: busy")));
         assertThat(SagaViews.view(RUNNING).ended()).isEmpty();
@@ -194,7 +195,7 @@ class ViewsTest {
             assertThat(answer.reasons()).isEmpty();
         }
         assertThat(SagaViews.answer(stuck, false, 1).text())
-                .isEqualTo("group files needs attention: mount /x: busy; mend it, then: sfo resolve files");
+                .isEqualTo("group files needs attention: mount /x: busy; fix the cause, then run: sfo resolve files");
     }
 
     @Test
@@ -259,8 +260,7 @@ class ViewsTest {
         assertThat(view(open, Optional.of(RUNNING), "").waiting()).isEmpty();
         Views.GroupView lost = view(open, Optional.of(SagaState.EMPTY), "x");
         assertThat(lost.operation()).isEmpty();
-        assertThat(lost.waiting())
-                .contains("journal was repaired", "files-2", "reboot", "sfo resolve files");
+        assertThat(lost.waiting()).contains("journal was repaired", "files-2", "reboot", "sfo resolve files");
         GroupState idle = serving(claim(2, "b"));
         assertThat(view(idle, Optional.of(RUNNING), "").operation())
                 .as("it is over")

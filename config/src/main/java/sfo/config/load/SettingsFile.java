@@ -125,7 +125,8 @@ public final class SettingsFile {
         List<String> witnesses = sfo.addresses("witnesses");
         if (witnesses.contains(endpoint.host()) || witnesses.contains(mirrorAddress)) {
             sfo.problem(
-                    "witnesses", "addresses of other hosts; this appliance's own address responds even when its link is down");
+                    "witnesses",
+                    "addresses of other hosts; this appliance's own address responds even when its link is down");
         }
         Section adapters = sfo.section("adapters");
         Settings.Adapters chosen = new Settings.Adapters(adapters.optionalPath("embedded"));
@@ -219,7 +220,10 @@ public final class SettingsFile {
         Map<String, String> options = new TreeMap<>();
         for (String name : section.keys()) {
             if (SECRET.matcher(name).find()) {
-                section.problem(name, "no secrets in this file; move the option to the file named by \"secrets\"", "(not shown)");
+                section.problem(
+                        name,
+                        "no secrets in this file; move the option to the file named by \"secrets\"",
+                        "(not shown)");
             } else if (name.equals("action")) {
                 section.problem(name, "no action option; the action is chosen automatically");
             } else {

@@ -15,46 +15,15 @@ public enum SettingsKey {
             "data",
             "`/var/lib/sfo`",
             "Directory for the journal, config backups and default backing files"),
-    RUN(
-            Area.APPLIANCE,
-            "run",
-            "`/run/sfo`",
-            "Directory for sockets and PID files. Must differ from `data`"),
-    SOCKET(
-            Area.APPLIANCE,
-            "socket",
-            "`control.sock` in `run`",
-            "The control socket; a path of at most 100 bytes"),
-    ENDPOINT_HOST(
-            Area.APPLIANCE,
-            "endpoint.host",
-            "Required",
-            "The address at which other agents reach this one"),
-    ENDPOINT_PORT(
-            Area.APPLIANCE,
-            "endpoint.port",
-            "Required",
-            "The port for cluster messages"),
+    RUN(Area.APPLIANCE, "run", "`/run/sfo`", "Directory for sockets and PID files. Must differ from `data`"),
+    SOCKET(Area.APPLIANCE, "socket", "`control.sock` in `run`", "The control socket; a path of at most 100 bytes"),
+    ENDPOINT_HOST(Area.APPLIANCE, "endpoint.host", "Required", "The address at which other agents reach this one"),
+    ENDPOINT_PORT(Area.APPLIANCE, "endpoint.port", "Required", "The port for cluster messages"),
     ENDPOINT_HELLO_PORT(
-            Area.APPLIANCE,
-            "endpoint.hello-port",
-            "Required",
-            "The port for discovery and liveness probes"),
-    TLS_KEY(
-            Area.APPLIANCE,
-            "tls.key",
-            "Required",
-            "The RSA private key, as PKCS#8 PEM. Must not be world-readable"),
-    TLS_CERTIFICATE(
-            Area.APPLIANCE,
-            "tls.certificate",
-            "Required",
-            "This appliance's certificate"),
-    TLS_AUTHORITY(
-            Area.APPLIANCE,
-            "tls.authority",
-            "Required",
-            "The CA certificate"),
+            Area.APPLIANCE, "endpoint.hello-port", "Required", "The port for discovery and liveness probes"),
+    TLS_KEY(Area.APPLIANCE, "tls.key", "Required", "The RSA private key, as PKCS#8 PEM. Must not be world-readable"),
+    TLS_CERTIFICATE(Area.APPLIANCE, "tls.certificate", "Required", "This appliance's certificate"),
+    TLS_AUTHORITY(Area.APPLIANCE, "tls.authority", "Required", "The CA certificate"),
     WITNESSES(
             Area.APPLIANCE,
             "witnesses",
@@ -70,56 +39,26 @@ public enum SettingsKey {
             "adapters.embedded",
             "Unset",
             "Simulate all resources with files in this directory. Needs no root"),
-    PEERS_APPLIANCE(
-            Area.PEERS,
-            "peers.appliance",
-            "Required",
-            "The peer's name"),
-    PEERS_HOST(
-            Area.PEERS,
-            "peers.host",
-            "Required",
-            "The peer's `endpoint.host`"),
-    PEERS_PORT(
-            Area.PEERS,
-            "peers.port",
-            "Required",
-            "The peer's `endpoint.port`"),
-    PEERS_HELLO_PORT(
-            Area.PEERS,
-            "peers.hello-port",
-            "Required",
-            "The peer's `endpoint.hello-port`"),
+    PEERS_APPLIANCE(Area.PEERS, "peers.appliance", "Required", "The peer's name"),
+    PEERS_HOST(Area.PEERS, "peers.host", "Required", "The peer's `endpoint.host`"),
+    PEERS_PORT(Area.PEERS, "peers.port", "Required", "The peer's `endpoint.port`"),
+    PEERS_HELLO_PORT(Area.PEERS, "peers.hello-port", "Required", "The peer's `endpoint.hello-port`"),
     PEERS_MIRROR_ADDRESS(
-            Area.PEERS,
-            "peers.mirror-address",
-            "The peer's `host`",
-            "The peer's address on the storage network"),
-    PEERS_WITNESS(
-            Area.PEERS,
-            "peers.witness",
-            "`false`",
-            "Whether the peer only votes"),
+            Area.PEERS, "peers.mirror-address", "The peer's `host`", "The peer's address on the storage network"),
+    PEERS_WITNESS(Area.PEERS, "peers.witness", "`false`", "Whether the peer only votes"),
     PEERS_FENCE_AGENT(
             Area.PEERS,
             "peers.fence.agent",
             "Required in a `fence` block",
             "The [fence program](fencing.md#fence-devices) that powers the peer off"),
     PEERS_FENCE_OPTIONS(
-            Area.PEERS,
-            "peers.fence.options",
-            "Empty",
-            "The program's options. Secrets and `action` are rejected"),
+            Area.PEERS, "peers.fence.options", "Empty", "The program's options. Secrets and `action` are rejected"),
     PEERS_FENCE_SECRETS(
             Area.PEERS,
             "peers.fence.secrets",
             "Unset",
             "A file with mode 0600 and one secret `name=value` option per line"),
-    PEERS_FENCE_LIMIT(
-            Area.PEERS,
-            "peers.fence.limit",
-            "`60s`",
-            "The timeout for one call of the program"),
+    PEERS_FENCE_LIMIT(Area.PEERS, "peers.fence.limit", "`60s`", "The timeout for one call of the program"),
     MIRROR_ADDRESS(
             Area.REPLICATION,
             "mirror-address",
@@ -145,16 +84,9 @@ public enum SettingsKey {
             "backups.every",
             "`5m`",
             "The config backup interval. A backup is also sent on every change"),
-    BACKUPS_KEEP(
-            Area.REPLICATION,
-            "backups.keep",
-            "`20`",
-            "Backups retained per appliance, 2 to 10,000"),
+    BACKUPS_KEEP(Area.REPLICATION, "backups.keep", "`20`", "Backups retained per appliance, 2 to 10,000"),
     BACKUPS_VERIFY_EVERY(
-            Area.REPLICATION,
-            "backups.verify-every",
-            "`1h`",
-            "The interval at which stored backups are verified");
+            Area.REPLICATION, "backups.verify-every", "`1h`", "The interval at which stored backups are verified");
 
     /** A section of the manual's page. */
     public enum Area {

@@ -81,7 +81,8 @@ class SettingsKeyTest {
             case PEERS_MIRROR_ADDRESS -> peer.mirrorAddress().equals(peer.host()) ? "The peer's `host`" : "";
             case PEERS_FENCE_OPTIONS -> fence.options().isEmpty() ? "Empty" : "";
             case PEERS_FENCE_SECRETS -> fence.secrets().isEmpty() ? "Unset" : "";
-            case MIRROR_ADDRESS -> loaded.mirrorAddress().equals(loaded.endpoint().host()) ? "Same as `endpoint.host`" : "";
+            case MIRROR_ADDRESS ->
+                loaded.mirrorAddress().equals(loaded.endpoint().host()) ? "Same as `endpoint.host`" : "";
             case RESYNC_LIMIT -> loaded.resyncLimit() == 0 ? "Unlimited" : "";
             default -> throw new AssertionError("add a check for the default of " + key.key());
         };

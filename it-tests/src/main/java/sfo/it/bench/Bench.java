@@ -41,7 +41,7 @@ public final class Bench implements Callable<Integer> {
     /** Of what takes no longer than a process, or a look, in each run. */
     private static final int SAMPLES = 3;
     /** What an agent says when it does all that agents do. */
-    private static final String READY = " runs (started in ";
+    private static final String READY = " (started in ";
 
     private static final double TICKS_PER_SECOND = 100;
 

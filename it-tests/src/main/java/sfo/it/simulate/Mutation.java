@@ -364,7 +364,7 @@ enum Mutation {
             Decision d = super.member(me, state, memory, now, input);
             boolean reopens = d.events().stream()
                     .anyMatch(e -> e instanceof GroupEvent.OperationReopened r
-                            && r.why().contains("is held by"));
+                            && r.why().contains("is now claimed by"));
             Predicate<Act> releases = act -> act instanceof Act.Saga s
                     && s.order() instanceof SagaOrder.Say say
                     && say.input() instanceof SagaInput.Release;

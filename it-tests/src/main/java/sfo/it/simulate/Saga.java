@@ -293,6 +293,6 @@ final class Saga {
             return "";
         }
         boolean permitted = state.needsPermit();
-        return released ? "another appliance holds the group" : permitted && !mayOpen() ? "the permit ran out" : "";
+        return released ? "another appliance holds the group" : permitted && !mayOpen() ? "the permit expired" : "";
     }
 }

@@ -72,21 +72,21 @@ final class AdapterStory {
 
     /** Each state that needs a hand, reached for real while a serves, and mended by what the adapter says. */
     private void refusals() throws IOException {
-        Hands.expect(hands.ask("b", 2, "promote"), "higher than 2-b");
+        Hands.expect(hands.ask("b", 2, "promote"), "lower claim 2-b");
 
         lab.must("b", "drbdadm pause-sync r0; drbdadm invalidate r0");
         String midway = hands.ask("b", 4, "state", "promote");
         Hands.expect(midway, "SECONDARY INCONSISTENT");
-        Hands.expect(midway, "never to be promoted");
+        Hands.expect(midway, "cannot be promoted");
         lab.must("b", "drbdadm resume-sync r0" + until("dstate", "UpToDate/UpToDate"));
 
         lab.must("b", "drbdadm detach r0" + until("dstate", "Diskless/UpToDate"));
-        Hands.expect(hands.ask("b", 3, "state"), "is Diskless; mend it, then: drbdadm attach r0");
+        Hands.expect(hands.ask("b", 3, "state"), "is Diskless; repair the disk, then run: drbdadm attach r0");
         lab.must("b", "drbdadm attach r0" + until("dstate", "UpToDate/UpToDate"));
 
         lab.must("b", "drbdadm disconnect r0; drbdadm outdate r0");
         hands.written("a");
-        Hands.expect(hands.ask("b", 3, "state"), "OUTDATED DRBD: Outdated, its primary went on without it");
+        Hands.expect(hands.ask("b", 3, "state"), "OUTDATED DRBD: Outdated, the primary continued without this replica");
 
         String write = "dd if=/dev/urandom of=/dev/drbd0 oflag=direct " + BLOCK.replace("skip", "seek");
         lab.must("b", "drbdadm primary --force r0; " + write + "; drbdadm secondary r0; drbdadm connect r0");

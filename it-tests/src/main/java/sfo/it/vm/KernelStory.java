@@ -71,7 +71,7 @@ final class KernelStory extends VmStory {
         sfo.awaitDone("a", LIMIT, "backup", "now");
         lab.must("b", "mkdir -p " + same + "/tpgt_2");
         Exec.Output check = lab.sfo("b", LIMIT, List.of("check", Lab.GROUP, "--json"));
-        Hands.expect(check.out() + check.err(), IQN + " is one of this host itself");
+        Hands.expect(check.out() + check.err(), IQN + " already exists in this host");
         lab.must("b", "rmdir " + same + "/tpgt_2 " + same);
     }
 

@@ -91,7 +91,7 @@ final class LunStory {
         lab.must(
                 "b",
                 "iscsiadm -m discovery -t st -p 10.78.0.13 --login; until [ -e /dev/disk/by-path/*lun-0 ]; do sleep 0.2; done");
-        Hands.expect(hands.ask("b", 4, "import"), "ZFS takes the host that had it last to be alive");
+        Hands.expect(hands.ask("b", 4, "import"), "ZFS considers the host that last used it alive");
         lab.cutPower("a");
         lab.must("b", "mv /etc/hostid /run/hostid");
         Hands.expect(hands.ask("b", 4, "promote", "import"), "zgenhostid, then try again");

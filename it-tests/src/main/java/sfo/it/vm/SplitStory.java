@@ -39,14 +39,14 @@ final class SplitStory {
         lab.cutPower("a");
         story.done("a wrote alone, and lost its power");
 
-        lossy("failover", "a lost its power", "went on at a without this replica since");
+        lossy("failover", "a lost its power", "the primary on a has been standalone since");
         expect("b", SERVED, "together");
         write("b", "survivor");
         story.done("failover, with loss");
 
         lab.cable("b", true);
         lab.powerOn("a");
-        lossy("undo", "a is back", "never received here");
+        lossy("undo", "a is back", "that this appliance never received");
         expect("a", SERVED, "together", "survivor");
         expect("a", kept("a"), "together", "alone");
         story.done("undo, and what a had alone is kept");
@@ -65,7 +65,7 @@ final class SplitStory {
                 throw new IOException("expected a refusal that names --accept-loss, and sfo said:\n" + said);
             }
         } while (!said.contains("--accept-loss"));
-        Hands.expect(said, why);
+        Hands.expect(said.replaceAll("\\s+", " "), why);
         sfo.awaitDone("b", VmStory.LIMIT, operation, Lab.GROUP, "--accept-loss", "--reason", reason);
     }
 

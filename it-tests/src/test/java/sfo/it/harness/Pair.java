@@ -72,7 +72,7 @@ public final class Pair implements AutoCloseable {
         return off(folder, "a", "b");
     }
 
-    /** @param names {@code a}, {@code b} and so on */
+    /** @param names {@code a}, {@code b} and so on, or host names numbered from 1 */
     public static Pair off(Path folder, String... names) {
         try {
             CachedKeys.write(folder.resolve("keys"), List.of(names));
@@ -105,7 +105,7 @@ public final class Pair implements AutoCloseable {
      */
     public void createEmptyGroup(String... more) {
         until("all agents answer", Duration.ofMinutes(2), this::allUp);
-        List<String> words = new ArrayList<>(List.of("group", "create", GROUP, "--home", "a"));
+        List<String> words = new ArrayList<>(List.of("group", "create", GROUP, "--home", a.name()));
         for (Appliance member : all) {
             words.addAll(List.of("--member", member.name(), "--nic", member.name() + "=eth0"));
         }
@@ -116,7 +116,7 @@ public final class Pair implements AutoCloseable {
         until("the group is made", () -> {
             Reply reply = a.sfo(typed);
             return reply.exit() == 0
-                    || (!reply.text().contains("no answer from")
+                    || (!reply.text().contains("no response from")
                             && a.must(typed).exit() == 0);
         });
     }
@@ -133,9 +133,10 @@ public final class Pair implements AutoCloseable {
         return network + number(name);
     }
 
-    /** The last of an address: 11 for {@code a}. */
+    /** The last of an address: 11 for {@code a} or {@code NAS01}. */
     private static int number(String name) {
-        return 11 + name.charAt(0) - 'a';
+        String digits = name.replaceAll("\\D", "");
+        return digits.isEmpty() ? 11 + name.charAt(0) - 'a' : 10 + Integer.parseInt(digits);
     }
 
     private static void write(Path folder, String network, String name, String... all) throws IOException {
@@ -210,7 +211,7 @@ public final class Pair implements AutoCloseable {
     public void cutLink() {
         Faults.happened();
         run(() -> {
-            world.cutLink("a", "b");
+            world.cutLink(a.name(), b.name());
             return true;
         });
         a.unplug();
@@ -219,7 +220,7 @@ public final class Pair implements AutoCloseable {
 
     public void mendLink() {
         run(() -> {
-            world.mendLink("a", "b");
+            world.mendLink(a.name(), b.name());
             return true;
         });
         a.plug();

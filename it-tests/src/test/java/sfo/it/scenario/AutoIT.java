@@ -104,10 +104,10 @@ class AutoIT {
         inside(
                 "a",
                 "cd " + VOLUME + "/data && echo old >old && touch -d 2020-01-01 old && echo young >young && sync -f .");
-        assertThat(sfo.must("b", "plan", Lab.GROUP)).contains("auto-services resume (5)");
+        assertThat(sfo.must("b", "plan", Lab.GROUP)).contains("Start 5 auto-services");
 
         onA("auto run demo nightly");
-        assertThat(ran("a", "weekly")).contains("no error", "the same on a and b, by checksums of 160 pieces");
+        assertThat(ran("a", "weekly")).contains("no error", "identical on a and b (checksums of 160 chunks compared)");
         whatADiskChangedByItselfIsFoundAndCopiedAgain();
         assertThat(ran("a", "cold")).contains("1 files moved, 4 bytes");
         assertThat(archive.resolve("old")).hasContent("old");
@@ -164,12 +164,12 @@ class AutoIT {
         }
         Exec.Output different = lab.sfo("a", LIMIT, List.of("auto", "run", "demo", "weekly"));
         assertThat(different.exit()).as("%s", different).isEqualTo(5);
-        assertThat(said(different)).contains("1 pieces differ, at byte 157286400", "sfo cdp resync tank");
+        assertThat(said(different)).contains("1 blocks differ, at byte 157286400", "sfo cdp resync tank");
         onA("cdp resync tank -y");
         // until it is up to date again the sides can't be compared
         await().atMost(LIMIT)
                 .ignoreExceptions()
-                .untilAsserted(() -> assertThat(ran("a", "weekly")).contains("the same on a and b"));
+                .untilAsserted(() -> assertThat(ran("a", "weekly")).contains("identical on a and b"));
     }
 
     @Test
@@ -220,7 +220,7 @@ class AutoIT {
         inside("a", "rm -r " + vault);
         Exec.Output gone = lab.sfo("a", LIMIT, List.of("auto", "run", "h-sync"));
         assertThat(gone.exit()).as("%s", gone).isEqualTo(5);
-        assertThat(said(gone)).contains("is no folder here");
+        assertThat(said(gone)).contains("is not a directory");
         assertThat(sfo.must("a", "status")).contains("auto-service h-sync failed");
 
         // an undo does not wait for a run, nor fail for one
@@ -285,16 +285,16 @@ class AutoIT {
         inside("a", "cd " + VOLUME + "/data && echo one >one && sync -f .");
         onA("auto run demo s-files");
         assertThat(copy.resolve("one")).hasContent("one");
-        assertThat(ran("a", "s-stream")).contains("all of it");
+        assertThat(ran("a", "s-stream")).contains("full copy");
         assertThat(inside("b", "cat " + back + "/s-stream-*/data/one")).isEqualTo("one\n");
         inside("a", "echo two >" + VOLUME + "/data/two");
-        assertThat(ran("a", "s-stream")).contains("what changed since s-stream-");
+        assertThat(ran("a", "s-stream")).contains("incremental since s-stream-");
 
         lab.cutPower("a");
         sfo.must("b", "failover", Lab.GROUP, "--reason", "a lost its power");
         awaitWaiting("b", "s-stream");
         inside("b", "echo three >" + VOLUME + "/data/three");
-        assertThat(ran("b", "s-stream")).contains("what changed since s-stream-", "removed there");
+        assertThat(ran("b", "s-stream")).contains("incremental since s-stream-", "removed from the destination");
         assertThat(inside("b", "ls " + back).lines()).as("at most 2").hasSize(2);
         assertThat(inside("b", "cat " + back + "/s-stream-*/data/three")).isEqualTo("three\n");
 
@@ -305,7 +305,7 @@ class AutoIT {
         sfo.awaitMirrors("a", "b", LIMIT);
         awaitWaiting("a", "s-stream");
         inside("a", "mount --bind " + ssh + "/client /etc/ssh/ssh_config");
-        assertThat(ran("a", "s-stream")).contains("what changed since s-stream-");
+        assertThat(ran("a", "s-stream")).contains("incremental since s-stream-");
         inside("b", "umount " + back + " && kill $(cat " + ssh + "/pid)");
         Exec.Output gone = lab.sfo("a", LIMIT, List.of("auto", "run", "s-stream"));
         assertThat(gone.exit()).as("%s", gone).isEqualTo(5);

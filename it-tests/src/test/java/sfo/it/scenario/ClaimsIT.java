@@ -58,7 +58,7 @@ class ClaimsIT {
                         () -> pair.group(one)
                                 .path("waiting")
                                 .asText()
-                                .contains("to choose: sfo resolve " + Pair.GROUP));
+                                .contains("should be active, run: sfo resolve " + Pair.GROUP));
             }
             pair.until("nothing passes where two would", () -> pair.onTheWire().isEmpty());
             assertThat(pair.serves(pair.a) && pair.serves(pair.b))

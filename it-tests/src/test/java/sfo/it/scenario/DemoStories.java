@@ -65,13 +65,13 @@ abstract class DemoStories {
     @Test
     void aDemoThatWasKilledTakesItsProcessesWithItAndTheNextOneRemovesItsFolder() throws Exception {
         try (DemoProcess killed = start("killed")) {
-            killed.awaitSaid("switching on a and b");
+            killed.awaitSaid("powering on appliances a and b");
             killed.kill();
             killed.awaitExit();
             assertThat(killed.left()).hasSize(1);
             try (DemoProcess next = start("next")) {
-                next.awaitSaid("switching on a and b");
-                assertThat(next.said()).contains("removing what a lab that was killed left in " + temporary);
+                next.awaitSaid("powering on appliances a and b");
+                assertThat(next.said()).contains("removing the leftovers of a killed lab in " + temporary);
                 assertThat(next.left()).hasSize(1);
                 next.interrupt();
                 next.awaitExit();

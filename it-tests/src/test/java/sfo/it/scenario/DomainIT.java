@@ -42,10 +42,12 @@ class DomainIT extends LabStories {
         startController();
         Exec.Output refused = join("not-the-password");
         assertThat(refused.exit()).as("%s", refused).isEqualTo(4);
-        assertThat(refused.out() + refused.err()).contains("not joined").doesNotContain("not-the-password");
+        assertThat(refused.out() + refused.err())
+                .contains("failed to join the domain")
+                .doesNotContain("not-the-password");
         Exec.Output joined = join(ADMIN);
         assertThat(joined.exit()).as("%s", joined).isZero();
-        assertThat(joined.out()).contains("CORP.TEST").doesNotContain("enter it");
+        assertThat(joined.out()).contains("CORP.TEST").doesNotContain("DNS update failed");
         sfo.must(
                 "a",
                 "share",

@@ -103,7 +103,8 @@ class DoneOrUndoneIT extends LabStories {
         for (JsonNode step : steps) {
             String id = step.path("id").asText();
             String kind = step.path("resource").path("kind").asText();
-            String holds = " failed (fault injected before apply of " + kind + "), but holds";
+            String holds = " reported an error (fault injected before apply of " + kind
+                    + "), but the resource is in the expected state";
             int saidBefore = Files.readString(lab.log("b")).split(Pattern.quote(holds), -1).length;
             fault(kind, "apply before fail");
 
@@ -202,7 +203,7 @@ class DoneOrUndoneIT extends LabStories {
             Exec.Output reply = type("b", "undo", Lab.GROUP);
             assertThat(reply.exit()).as("%s", reply).isEqualTo(4);
             assertThat((reply.out() + reply.err()).replaceAll("\\s+", " "))
-                    .contains("could not be taken down", "sleep");
+                    .contains("failed to stop resources", "sleep");
             assertThat(serves("b")).isTrue();
             awaitMore(client, 20);
         } finally {

@@ -32,7 +32,8 @@ class FailedFailoverIT extends PairStories {
         for (JsonNode step : steps) {
             String id = step.path("id").asText();
             String kind = step.path("resource").path("kind").asText();
-            String holds = " failed (fault injected before apply of " + kind + "), but holds";
+            String holds = " reported an error (fault injected before apply of " + kind
+                    + "), but the resource is in the expected state";
             int saidBefore = pair.b.said().split(Pattern.quote(holds), -1).length;
             pair.fault(pair.b, kind, "apply before fail");
 
@@ -93,7 +94,7 @@ class FailedFailoverIT extends PairStories {
         reply.json().path("body").path("openItems").forEach(item -> open.add(item.asText()));
         assertThat(open).hasSize(2);
         assertThat(open.get(0)).startsWith("mount ").contains("cannot read");
-        assertThat(open.get(1)).isEqualTo("volume tank: kept, because of what needs it");
+        assertThat(open.get(1)).isEqualTo("volume tank: left in place because another resource depends on it");
         assertThat(pair.onTheWire()).isEmpty();
         assertThat(pair.b.sfo("failover", Pair.GROUP).exit()).isEqualTo(7);
 

@@ -42,7 +42,7 @@ class FenceIT extends LabStories {
         Controller controller = Controller.of("a", "b", lab);
         try {
             sfo.awaitDone("b", LIMIT, "check", Lab.GROUP);
-            assertThat(sfo.must("b", "plan", Lab.GROUP)).contains("a is switched off by fence_ipmilan");
+            assertThat(sfo.must("b", "plan", Lab.GROUP)).contains("a is fenced with fence_ipmilan");
             assertThat(sfo.must("b", "plugin", "list")).contains("fence_ipmilan");
             Exec.Output refused = failover();
             assertThat(refused.exit()).isEqualTo(3);

@@ -152,7 +152,10 @@ class FullDiskIT {
             pair.b.start();
             assertThat(pair.b.awaitEnd()).isEqualTo(3);
             assertThat(pair.b.endOfLog())
-                    .contains("can't write in " + disk + " (sfo.data)", "Read-only file system", "make it writable");
+                    .contains(
+                            "cannot write to " + disk + " (sfo.data)",
+                            "Read-only file system",
+                            "make the directory writable");
             assertThat(before.differences(pair.tree(pair.b))).isEmpty();
             assertThat(pair.onTheWire()).isEqualTo(List.of("a"));
             assertThat(pair.read("records")).isEqualTo("acknowledged");

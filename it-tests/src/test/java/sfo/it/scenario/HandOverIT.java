@@ -146,7 +146,7 @@ class HandOverIT extends PairStories {
             pair.fault(pair.b, kind, "revert fail\n".repeat(3));
             Reply reply = pair.b.sfo("undo", Pair.GROUP);
             assertThat(reply.exit()).as("%s: %s", kind, reply).isEqualTo(4);
-            assertThat(reply.text()).contains("could not be taken down", "fault injected");
+            assertThat(reply.text()).contains("failed to stop resources", "fault injected");
             assertThat(pair.state(pair.b)).as(kind).isEqualTo("FAILED_OVER");
             assertThat(pair.onTheWire()).as(kind).containsExactly("b");
             pair.write("records", "written on b after " + kind);

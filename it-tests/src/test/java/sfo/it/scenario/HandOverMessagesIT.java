@@ -195,7 +195,7 @@ class HandOverMessagesIT {
             pair.a.kill();
             Reply reply = undo.orTimeout(90, TimeUnit.SECONDS).join();
             assertThat(reply.exit()).as("%s", reply).isEqualTo(5);
-            assertThat(reply.text()).contains("can't be known from here", "sfo resolve " + Pair.GROUP);
+            assertThat(reply.text()).contains("cannot determine whether a took over", "sfo resolve " + Pair.GROUP);
             assertThat(pair.group(pair.b).path("waiting").asText()).contains("sfo resolve " + Pair.GROUP);
             assertThat(pair.onTheWire()).isEmpty();
 

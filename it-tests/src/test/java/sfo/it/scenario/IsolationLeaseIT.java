@@ -61,7 +61,7 @@ class IsolationLeaseIT extends LeaseStories {
             lab.isolateAfter("a", "arp saddr ip " + Lab.ADDRESS + " arp daddr ip " + Lab.ADDRESS);
             Exec.Output reply = type("b", "undo", Lab.GROUP);
             assertThat(reply.exit()).as("%s", reply).isEqualTo(5);
-            assertThat(reply.out() + reply.err()).contains("if none is alive: sfo resume " + Lab.GROUP);
+            assertThat(reply.out() + reply.err()).contains("run: sfo resume " + Lab.GROUP);
             sfo.must("b", "resume", Lab.GROUP, "--reason", "a is off");
             Instant open = Speakers.intended(lab.folder(), "b", "open.");
             assertThat(speakers.times("a")).allMatch(open::isAfter);

@@ -21,7 +21,7 @@ class NamespaceDemoIT extends DemoStories {
     /** While it is preparing, with clients at work, and in the middle of the failover. */
     @ParameterizedTest
     @LongTest
-    @ValueSource(strings = {"both agents are up", "client at work", "sfo failover"})
+    @ValueSource(strings = {"both agents are up", "client started", "sfo failover"})
     void afterCtrlCNothingIsLeft(String moment) throws Exception {
         interruptedItLeavesNothing(moment);
     }

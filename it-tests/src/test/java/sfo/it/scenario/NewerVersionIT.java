@@ -57,7 +57,7 @@ class NewerVersionIT extends PairStories {
             pair.b.start();
             assertThat(pair.b.awaitEnd()).isEqualTo(3);
             assertThat(pair.b.endOfLog())
-                    .contains(NewerVersion.Moved.class.getName(), "group-" + Pair.GROUP, "install that version again");
+                    .contains(NewerVersion.Moved.class.getName(), "group-" + Pair.GROUP, "Install that version");
             assertThat(host.differences(pair.tree(pair.b))).isEmpty();
 
             pair.a.start();
@@ -115,7 +115,7 @@ class NewerVersionIT extends PairStories {
                         && !backup.path("good").asBoolean())
                 .singleElement()
                 .satisfies(backup -> assertThat(backup.path("detail").asText())
-                        .contains("format 2", "this agent reads up to 1", "upgrade it"));
+                        .contains("format 2", "supports up to format 1", "upgrade"));
         pair.b.must("check", Pair.GROUP);
 
         pair.cutPower(pair.a);

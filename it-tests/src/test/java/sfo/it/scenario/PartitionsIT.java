@@ -213,7 +213,7 @@ class PartitionsIT {
             awaitUnreachable();
             awaitMirrorLost();
             for (int again = 0; again < 10; again++) {
-                refused("nothing was touched");
+                refused("cannot fail over");
             }
         } finally {
             exec.need(Call.within(LIMIT), lab.atSwitch(List.of("nft", "delete", "table", "bridge", "mute")), "");
@@ -328,7 +328,7 @@ class PartitionsIT {
                             .path(0)
                             .path("detail")
                             .asText()
-                            .contains(image + ", is used by this host itself, past its mirror"));
+                            .contains(image + ", is in use by this host"));
             assertThat(serves(sfo.status("a"))).isFalse();
             assertThat(sharesOf(Lab.ADDRESS)).contains("Disk|s|").doesNotContain("by-fstab");
             goesOn();
@@ -340,9 +340,9 @@ class PartitionsIT {
             assertThat(check.out() + check.err()).contains("TAKEN-HERE", "ip addr del " + Lab.ADDRESS);
             Exec.Output taken = lab.sfo("b", LIMIT, List.of("undo", Lab.GROUP));
             assertThat(taken.exit()).as("%s", taken).isEqualTo(4);
-            assertThat((taken.out() + taken.err()).replaceAll("\\s+", " ")).contains("sfo history demo on a");
+            assertThat((taken.out() + taken.err()).replaceAll("\\s+", " ")).contains("on a, run: sfo history demo");
             assertThat(sfo.must("a", "history", Lab.GROUP, "--json"))
-                    .contains("in use by this appliance itself, on eth0");
+                    .contains("already configured on this host, on eth0");
             goesOn();
             assertThat(speakers.times("a")).isEmpty();
         }

@@ -121,6 +121,6 @@ class PoolIT {
         inside("b", "pkill", "-9", "-x", "zfs-fuse");
         Exec.Output check = lab.sfo("b", LIMIT, List.of("check", Lab.GROUP));
         assertThat((check.out() + check.err()).replaceAll("\\s+", " "))
-                .contains("ADAPTER-LACKS", "a ZFS that answers", "service zfs-fuse start");
+                .contains("ADAPTER-LACKS", "a working ZFS", "service zfs-fuse start");
     }
 }

@@ -208,7 +208,7 @@ class PowerCutIT {
         List<Workload> atWork = clients("records");
         awaitMore(atWork, 20);
         inside("a", "pkill", "-9", "-x", "ganesha.nfsd");
-        sfo.await("a", "the server is missed", LIMIT, status -> served(status, "NFS exports"));
+        sfo.await("a", "the server is missed", LIMIT, status -> served(status, "NFS export"));
         sfo.await("a", "the server runs again", LIMIT, status -> served(status, ""));
         awaitMore(atWork, 20);
         assertNothingLost(atWork);
@@ -351,7 +351,7 @@ class PowerCutIT {
         for (JsonNode mirror : Sfo.group(sfo.status("a")).path("mirrors")) {
             kept.put(
                     mirror.path("volume").asText(),
-                    mirror.path("detail").asText().replaceFirst(".* is kept in ", ""));
+                    mirror.path("detail").asText().replaceFirst(".*split-brain copy saved in ", ""));
         }
         assertThat(kept)
                 .containsKeys("ext4", "xfs", "btrfs")

@@ -118,7 +118,10 @@ class ReadOnlyDiskIT {
         assertThat(reply.exit()).as("%s", reply).isEqualTo(3);
         assertThat(reply.codes()).containsExactly("DISK-UNWRITABLE");
         assertThat(reply.json().path("reasons").path(0).path("text").asText())
-                .contains("can't write in " + pair.b.data(), "Read-only file system", "what is served goes on");
+                .contains(
+                        "cannot write to " + pair.b.data(),
+                        "Read-only file system",
+                        "running services are not affected");
         assertThat(before.differences(pair.tree(pair.b))).isEmpty();
     }
 

@@ -157,7 +157,7 @@ class RebootsIT extends PairStories {
         pair.until("a serves again by itself", () -> pair.serves(pair.a));
         assertThat(pair.onTheWire()).containsExactly("a");
         assertThat(pair.read("records")).isEqualTo("acknowledged");
-        assertThat(pair.a.must("history", Pair.GROUP).out()).contains("b confirms the claim");
+        assertThat(pair.a.must("history", Pair.GROUP).out()).contains("b confirmed the claim");
     }
 
     @Test
@@ -188,10 +188,10 @@ class RebootsIT extends PairStories {
         pair.a.start();
         pair.a.unplug();
         pair.until("a runs", () -> pair.a.sfo("status").exit() == 0);
-        assertThat(pair.a.client("status").out()).contains("Waiting for word of b");
+        assertThat(pair.a.client("status").out()).contains("Waiting for b to respond");
         pair.mendLink();
         pair.until("a mirrors for b", () -> pair.replicating(pair.a, "SECONDARY"));
-        assertThat(pair.a.said()).contains("a abstains in group " + Pair.GROUP);
+        assertThat(pair.a.said()).contains("a does not vote in group " + Pair.GROUP);
         pair.until("a has heard b", () -> waiting(pair.a).isEmpty());
         assertThat(pair.onTheWire()).containsExactly("b");
         assertThat(pair.state(pair.a)).isEqualTo("STANDING_BY");

@@ -197,7 +197,11 @@ class RefusalsIT extends PairStories {
                 "a stands by", () -> pair.b.sfo("undo", Pair.GROUP, "--dry-run").exit() == 0);
         Reply reply = refused("undo", Pair.GROUP);
         assertThat(reply.text())
-                .contains("b serves on: nothing was mirrored to a", "volume tank is SOLO", "a cable is cut");
+                .contains(
+                        "resync to a made no progress",
+                        "b is still serving",
+                        "volume tank is SOLO",
+                        "a cable is disconnected");
         assertThat(pair.onTheWire()).containsExactly("b");
     }
 
@@ -207,7 +211,7 @@ class RefusalsIT extends PairStories {
         pair.cutPower(pair.a);
         pair.b.must("failover", Pair.GROUP);
         assertThat(refused("failover", Pair.GROUP).codes()).containsExactly("ALREADY-HOLDS");
-        assertThat(refused("failover", "--all").text()).contains("No group is held by another appliance");
+        assertThat(refused("failover", "--all").text()).contains("no group is active on another appliance");
         assertThat(refused("undo", Pair.GROUP).codes()).containsExactly("HOME-SILENT");
     }
 
@@ -217,7 +221,7 @@ class RefusalsIT extends PairStories {
         assertThat(refused(pair.a, "undo", Pair.GROUP).text()).contains("nothing to undo");
         Reply onB = refused("undo", Pair.GROUP);
         assertThat(onB.codes()).containsExactly("WRONG-APPLIANCE");
-        assertThat(onB.text()).contains("type it on a");
+        assertThat(onB.text()).contains("command on a");
 
         pair.cutPower(pair.a);
         pair.b.must("failover", Pair.GROUP);
@@ -225,7 +229,7 @@ class RefusalsIT extends PairStories {
         pair.until("a stands by", pair::mayGoHome);
         Reply onA = refused(pair.a, "undo", Pair.GROUP);
         assertThat(onA.codes()).containsExactly("WRONG-APPLIANCE");
-        assertThat(onA.text()).contains("type it on b");
+        assertThat(onA.text()).contains("command on b");
     }
 
     @Test
@@ -247,7 +251,7 @@ class RefusalsIT extends PairStories {
                 "group destroy web -y")) {
             Reply second = pair.b.sfo(typed.split(" "));
             assertThat(second.exit()).as("%s", second).isEqualTo(7);
-            assertThat(second.text()).contains("another operation is under way");
+            assertThat(second.text()).contains("another operation is in progress");
         }
         assertThat(pair.state(pair.b)).isEqualTo("FAILING_OVER");
         assertThat(first.get(60, TimeUnit.SECONDS).exit()).isZero();
@@ -269,7 +273,8 @@ class RefusalsIT extends PairStories {
         pair.b.kill();
         Reply reply = pair.b.client("status");
         assertThat(reply.exit()).isEqualTo(6);
-        assertThat(reply.err()).contains("no agent answers at " + pair.b.socket(), "sfo agent --config FILE");
+        assertThat(reply.err())
+                .contains("cannot connect to the agent at " + pair.b.socket(), "sfo agent --config FILE");
         assertThat(pair.b.client("status", "--json").json().path("exit").asText())
                 .isEqualTo("NO_AGENT");
     }

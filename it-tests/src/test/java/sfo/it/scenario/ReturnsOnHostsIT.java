@@ -94,7 +94,7 @@ class ReturnsOnHostsIT extends LabStories {
             lab.isolate("a");
             lab.powerOn("a");
             until("a runs", () -> type("a", "status").ok());
-            assertThat(type("a", "status").out()).contains("Waiting for word of b");
+            assertThat(type("a", "status").out()).contains("Waiting for b to respond");
             lab.join();
         });
     }

@@ -139,7 +139,7 @@ abstract class SnapshotStories {
         Exec.Output refused = lab.sfo("b", LIMIT, List.of("failover", Lab.GROUP));
         assertThat(refused.exit()).isEqualTo(3);
         assertThat((refused.out() + refused.err()).replaceAll("\\s+", " "))
-                .contains("volume tank is here as it was at 2", "--accept-loss");
+                .contains("volume tank is the snapshot taken at 2", "--accept-loss");
         sfo.must("b", "failover", Lab.GROUP, "--accept-loss", "--reason", "a lost its power");
         assertThat(inside("b", "ls", ROOT)).contains("early").doesNotContain("late");
 

@@ -54,14 +54,14 @@ class SnapshotsIT extends SnapshotStories {
         inside("a", "btrfs", "subvolume", "create", POOL + "/photos");
         inside("a", "sh", "-c", "echo old > " + POOL + "/photos/old");
         assertThat(sfo.must("a", "cdp", "found").replaceAll("\\s+", " "))
-                .contains("To take along: sfo cdp create demo/photos --btrfs " + POOL + "/photos")
+                .contains("sfo cdp create demo/photos --btrfs " + POOL + "/photos")
                 .contains("btrfs:" + POOL + "/tank - btrfs demo/tank");
         sfo.must("a", "cdp", "create", Lab.GROUP, "--btrfs", POOL + "/*");
         sfo.awaitMirrors("a", "b", Duration.ofMinutes(2));
         inside("a", "btrfs", "subvolume", "create", POOL + "/later");
         assertThat(sfo.must("a", "check", Lab.GROUP).replaceAll("\\s+", " "))
-                .contains("LEFT-BEHIND btrfs:" + POOL + "/later matches btrfs:" + POOL + "/*")
-                .contains("-> sfo cdp create demo/later --btrfs " + POOL + "/later");
+                .contains("LEFT-BEHIND: btrfs:" + POOL + "/later matches btrfs:" + POOL + "/*")
+                .contains("run: sfo cdp create demo/later --btrfs " + POOL + "/later");
 
         lab().cutPower("a");
         sfo.must("b", "failover", Lab.GROUP, "--accept-loss", "--reason", "a lost its power");

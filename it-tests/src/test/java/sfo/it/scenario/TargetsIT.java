@@ -22,9 +22,9 @@ class TargetsIT extends PairStories {
         assertThat(pair.b
                         .sfo("target", "create", Pair.GROUP, "vm", "--volume", "tank", "--size", "16M")
                         .text())
-                .contains("type it on a");
+                .contains("run the command on a");
         Reply made = pair.a.must("target", "create", Pair.GROUP, "vm", "--volume", "tank", "--size", "16M");
-        assertThat(made.text()).isEqualTo("target vm is served");
+        assertThat(made.text()).isEqualTo("target vm was created");
         assertThat(pair.a
                         .sfo("target", "create", Pair.GROUP, "vm", "--volume", "tank", "--size", "16M")
                         .exit())
@@ -56,7 +56,7 @@ class TargetsIT extends PairStories {
         assertThat(pair.a.sfo("cdp", "destroy", Pair.GROUP + "/tank", "-y").exit())
                 .isEqualTo(2);
         assertThat(pair.a.must("target", "destroy", Pair.GROUP, "vm", "-y").text())
-                .contains("still there");
+                .contains("LUN files were not deleted");
         assertThat(targets(pair.a)).isEmpty();
         Reply again = pair.a.must("target", "create", Pair.GROUP, "vm", "--volume", "tank", "--size", "16M");
         assertThat(again.text()).contains("already: tank/luns/vm-1");

@@ -133,7 +133,7 @@ class ThreeIT {
         assertThat(refused.exit()).as("%s", refused).isEqualTo(3);
         assertThat(refused.codes()).containsExactly("NO-MAJORITY");
         assertThat(refused.json().path("reasons").path(0).path("text").asText())
-                .contains("1 of 3 who vote acknowledged the claim, 2 are needed");
+                .contains("1 of 3 voters acknowledged", "2 are required");
         assertThat(before.differences(three.tree(three.b))).isEmpty();
         assertThat(claim(three, three.b)).isEqualTo(claim);
         assertThat(three.onTheWire()).isEmpty();
@@ -173,7 +173,7 @@ class ThreeIT {
             three.b.start();
             three.until("b would take over", () -> standsReady(three.b));
             three.until(
-                    "a hears b", () -> !three.a.sfo("check", Pair.GROUP).out().contains("b is not heard"));
+                    "a hears b", () -> !three.a.sfo("check", Pair.GROUP).out().contains("b is not responding"));
             three.a.terminate();
             three.a.start();
             three.until("a serves, as before", () -> three.serves(three.a));
@@ -200,7 +200,7 @@ class ThreeIT {
                 () -> three.group(c)
                         .path("waiting")
                         .asText()
-                        .contains("if one of them is gone for good: sfo resolve " + Pair.GROUP));
+                        .contains("permanently lost, run: sfo resolve " + Pair.GROUP));
         Reply forgotten = three.b.sfo("failover", Pair.GROUP);
         assertThat(forgotten.codes()).as("%s", forgotten).containsExactly("NO-MAJORITY");
         assertThat(three.onTheWire()).isEmpty();

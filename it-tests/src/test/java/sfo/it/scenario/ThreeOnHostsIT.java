@@ -134,7 +134,7 @@ class ThreeOnHostsIT extends LeaseStories {
             await("b knows by others that a lives").atMost(START).untilAsserted(() -> {
                 Exec.Output typed = type("b", "failover", Lab.GROUP, "--dry-run", "--json");
                 assertThat(typed.exit()).as("%s", typed).isEqualTo(3);
-                assertThat(typed.out()).contains("PEER-ALIVE").contains("other members: they heard it");
+                assertThat(typed.out()).contains("PEER-ALIVE").contains("other members: they received");
             });
             atSwitch("nft", "delete", "table", "bridge", "apart");
             sfo.await(

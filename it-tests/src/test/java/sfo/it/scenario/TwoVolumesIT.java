@@ -43,6 +43,6 @@ class TwoVolumesIT extends LabStories {
                 "a",
                 "tank waits for log",
                 LIMIT,
-                s -> s.toString().contains("volume tank waits up to 60 s for volume log"));
+                s -> s.toString().contains("volume tank is waiting up to 60 s for volume log"));
     }
 }

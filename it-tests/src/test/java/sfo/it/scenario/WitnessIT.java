@@ -63,7 +63,7 @@ class WitnessIT extends LeaseStories {
         servesOn("with a witness that started again");
         Exec.Output typed = type("w", "failover", Lab.GROUP);
         assertThat(typed.exit()).isEqualTo(3);
-        assertThat(typed.err()).contains("w only votes");
+        assertThat(typed.err()).contains("w is a witness");
         lab.powerOn("b");
     }
 
@@ -73,7 +73,7 @@ class WitnessIT extends LeaseStories {
             lab.killAgent("w");
             Exec.Output alone = type("b", "failover", Lab.GROUP);
             assertThat(alone.exit()).as(alone.err()).isEqualTo(3);
-            assertThat(alone.err()).contains("1 of 3 who vote");
+            assertThat(alone.err()).contains("1 of 3 voters");
             lab.startAgent("w");
         });
         home();

@@ -139,9 +139,9 @@ class SimulationTest {
         for (long seed = 0; seed < 200; seed++) {
             assertThat(Simulation.run(new Core(), seed, 2, story).story())
                     .as("seed %d", seed)
-                    .noneMatch(line -> line.contains("the permit ran out"));
+                    .noneMatch(line -> line.contains("permit expired"));
             late += Simulation.run(askedOnce, seed, 2, story).story().stream()
-                            .anyMatch(line -> line.contains("the permit ran out"))
+                            .anyMatch(line -> line.contains("permit expired"))
                     ? 1
                     : 0;
         }

@@ -86,8 +86,8 @@ public interface Host {
      * @return what its operator should know
      */
     default String join(Requests.Join join, Path state, Call call) throws HostException {
-        throw new HostException(
-                "this host has no Samba server to join to domain " + join.domain().realm());
+        throw new HostException("this host has no Samba server to join to domain "
+                + join.domain().realm());
     }
 
     /** What the program behind a plugin says of its version; empty if there is none, or it says nothing. Starts it. */

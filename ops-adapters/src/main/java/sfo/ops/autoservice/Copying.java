@@ -78,8 +78,8 @@ final class Copying {
         Path folder = Path.of(to.text());
         try {
             if (!Files.isDirectory(folder)) {
-                throw new HostException(
-                        "destination " + folder + " is not a directory on this appliance; mount or create it on each appliance");
+                throw new HostException("destination " + folder
+                        + " is not a directory on this appliance; mount or create it on each appliance");
             }
             Path real = folder.toRealPath();
             Path root = place.root(group, service.volume()).toRealPath();

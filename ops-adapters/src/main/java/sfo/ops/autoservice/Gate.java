@@ -71,8 +71,8 @@ final class Gate {
         String tag = tag(group, service);
         synchronized (this) {
             if (!lets(group, service)) {
-                throw new TakenAway(
-                        "auto-service " + service.name() + " of group " + group + " is not currently allowed to run on this appliance");
+                throw new TakenAway("auto-service " + service.name() + " of group " + group
+                        + " is not currently allowed to run on this appliance");
             }
             inside.merge(tag, 1, Integer::sum);
         }

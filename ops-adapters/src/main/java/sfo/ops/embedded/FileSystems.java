@@ -101,7 +101,8 @@ final class FileSystems implements Adapter<Resource.MountedVolume> {
         if (found.compareTo(resource.claim()) > 0) {
             throw new StaleClaim(
                     id + " has claim " + found.tag() + ", higher than "
-                            + resource.claim().tag() + ": " + found.appliance() + " has mounted the volume in the meantime",
+                            + resource.claim().tag() + ": " + found.appliance()
+                            + " has mounted the volume in the meantime",
                     found.generation());
         }
         host.change(() -> {

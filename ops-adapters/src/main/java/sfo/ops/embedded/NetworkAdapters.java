@@ -268,12 +268,13 @@ final class NetworkAdapters {
             String slot = definition.slot();
             Optional<Interface> there = read(r.group(), slot);
             if (there.isEmpty()) {
-                throw new IOException("interface " + slot + " is not in the network namespace of group " + r.group() + " on "
-                        + host.appliance() + ": the interface must be created before it can be opened");
+                throw new IOException("interface " + slot + " is not in the network namespace of group " + r.group()
+                        + " on " + host.appliance() + ": the interface must be created before it can be opened");
             }
             Optional<String> other = otherHolder(definition);
             if (other.isPresent()) {
-                throw new IOException(other.get() + ": the address must be released before " + slot + " can be opened on this appliance");
+                throw new IOException(other.get() + ": the address must be released before " + slot
+                        + " can be opened on this appliance");
             }
             if (!host.world().carrier(host.appliance())) {
                 throw new IOException("no carrier on " + host.appliance() + ": " + slot + " cannot be announced");

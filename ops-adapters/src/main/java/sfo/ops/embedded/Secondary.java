@@ -25,7 +25,8 @@ final class Secondary {
         Entry entry = volumes.settle(id);
         Running running = volumes.running(id);
         if (running.role() == Role.PRIMARY) {
-            throw new IOException(id + " is primary on " + host.appliance() + " and cannot accept writes from another appliance");
+            throw new IOException(
+                    id + " is primary on " + host.appliance() + " and cannot accept writes from another appliance");
         }
         if (claim.compareTo(entry.claim()) < 0) {
             throw new IOException(id + " on " + host.appliance() + " has seen claim "

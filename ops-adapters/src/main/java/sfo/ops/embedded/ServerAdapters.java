@@ -192,8 +192,8 @@ final class ServerAdapters {
             void make(Resource.AnsweringShares r) throws IOException {
                 Facts facts = look(r);
                 if (!facts.isNothing()) {
-                    throw new IOException(
-                            "no response in the group's network namespace from " + facts.get("silent") + " on " + host.appliance());
+                    throw new IOException("no response in the group's network namespace from " + facts.get("silent")
+                            + " on " + host.appliance());
                 }
             }
 

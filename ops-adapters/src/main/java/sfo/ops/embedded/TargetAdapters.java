@@ -143,8 +143,8 @@ final class TargetAdapters {
             void make(Resource.AnsweringTargets r) throws IOException {
                 Facts facts = look(r);
                 if (!facts.isNothing()) {
-                    throw new IOException(
-                            "no response in the group's network namespace from " + facts.get("silent") + " on " + host.appliance());
+                    throw new IOException("no response in the group's network namespace from " + facts.get("silent")
+                            + " on " + host.appliance());
                 }
             }
 

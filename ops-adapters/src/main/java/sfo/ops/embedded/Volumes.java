@@ -193,8 +193,8 @@ final class Volumes {
                 throw new IOException(id + " is not primary on " + appliance + ": input/output error");
             }
             if (entry.sync() == Sync.BLOCKED) {
-                throw new IOException(
-                        id + " is blocking writes on " + appliance + " until its mirror reconnects: its policy does not allow standalone operation");
+                throw new IOException(id + " is blocking writes on " + appliance
+                        + " until its mirror reconnects: its policy does not allow standalone operation");
             }
             if (byClient && !entry.written()) {
                 record(id, entry.writtenTo());

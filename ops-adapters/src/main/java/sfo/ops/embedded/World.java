@@ -171,8 +171,8 @@ public final class World {
             FileLock held = channel.tryLock();
             while (held == null) {
                 if (System.nanoTime() > deadline) {
-                    throw new IOException(root.resolve(".lock") + " has been held by another process for " + LOCK_SECONDS
-                            + " s; check for a suspended agent or client");
+                    throw new IOException(root.resolve(".lock") + " has been held by another process for "
+                            + LOCK_SECONDS + " s; check for a suspended agent or client");
                 }
                 LockSupport.parkNanos(200_000);
                 held = channel.tryLock();

@@ -162,8 +162,8 @@ public final class Exec {
         Output output = run(call, argv, stdin);
         if (!output.ok()) {
             String words = (output.err().isBlank() ? output.out() : output.err()).strip();
-            throw new HostException(
-                    String.join(" ", argv) + " exited with status " + output.exit() + (words.isEmpty() ? "" : ": " + words));
+            throw new HostException(String.join(" ", argv) + " exited with status " + output.exit()
+                    + (words.isEmpty() ? "" : ": " + words));
         }
         return output.out();
     }

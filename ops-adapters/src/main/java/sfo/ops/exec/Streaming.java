@@ -59,7 +59,8 @@ public final class Streaming implements AutoCloseable {
             Thread.currentThread().interrupt();
             throw new HostException("interrupted while running " + words, e);
         } catch (ExecutionException | TimeoutException e) {
-            throw new HostException(words + " exited with status " + process.exitValue() + "; its error output could not be read", e);
+            throw new HostException(
+                    words + " exited with status " + process.exitValue() + "; its error output could not be read", e);
         }
     }
 

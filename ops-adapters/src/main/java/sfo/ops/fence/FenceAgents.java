@@ -57,8 +57,9 @@ public final class FenceAgents implements FenceDevices {
         if (said.exit() == ON && SAYS_ON.matcher(said.out()).find()) {
             return new Finding(false, words);
         }
-        throw new HostException(fence.agent() + " did not report whether " + appliance + " is on or off: it exited with status "
-                + said.exit() + (words.isEmpty() ? " and no output" : ": " + words));
+        throw new HostException(
+                fence.agent() + " did not report whether " + appliance + " is on or off: it exited with status "
+                        + said.exit() + (words.isEmpty() ? " and no output" : ": " + words));
     }
 
     @Override

@@ -49,8 +49,8 @@ public final class AllocatedFiles implements LunFiles {
             // fallocate takes all there is before it fails, and so would clients' writes meanwhile
             long free = Files.getFileStore(folder).getUsableSpace();
             if (free < lun.bytes()) {
-                throw new HostException("not enough space for a LUN of " + (lun.bytes() >> 20) + " MiB: volume " + lun.volume()
-                        + " has " + (free >> 20) + " MiB free; free up space or specify a smaller size");
+                throw new HostException("not enough space for a LUN of " + (lun.bytes() >> 20) + " MiB: volume "
+                        + lun.volume() + " has " + (free >> 20) + " MiB free; free up space or specify a smaller size");
             }
             exec.need(call, "fallocate", "--length", Long.toString(lun.bytes()), fresh.toString());
             try (FileChannel channel = FileChannel.open(fresh, StandardOpenOption.WRITE)) {

@@ -57,8 +57,8 @@ public final class AnsweringTargetsAdapter implements Adapter<AnsweringTargets> 
     public void apply(AnsweringTargets resource, Call call) throws HostException {
         String silent = silent(resource, call);
         if (!silent.isEmpty()) {
-            throw new HostException("iSCSI targets of " + resource.group() + " are not responding in the group's network namespace at "
-                    + resource.address() + ": " + silent);
+            throw new HostException("iSCSI targets of " + resource.group()
+                    + " are not responding in the group's network namespace at " + resource.address() + ": " + silent);
         }
     }
 

@@ -48,10 +48,10 @@ final class Iscsi implements AutoCloseable {
     private static final int ATTENTIONS = 5;
 
     private static final Map<Integer, String> REFUSALS = Map.of(
-            0x0201, "it wants authentication",
-            0x0202, "this initiator may not come",
-            0x0203, "it has no such target, or not for this initiator",
-            0x0301, "it is out of service");
+            0x0201, "the target requires authentication",
+            0x0202, "the initiator is not authorized",
+            0x0203, "the target does not exist or is hidden from this initiator",
+            0x0301, "the target is unavailable");
 
     private final Socket socket = new Socket();
     private final OutputStream out;
@@ -126,7 +126,7 @@ final class Iscsi implements AutoCloseable {
                 OPERATION | ON_TO_WORK,
                 name + "HeaderDigest=None\0DataDigest=None\0MaxRecvDataSegmentLength=262144\0" + WANTED_BY_LIO);
         if ((said.header().get(1) & 0x83) != 0x83) {
-            throw new IOException("it wants to negotiate what this initiator does not");
+            throw new IOException("the target requires an unsupported login negotiation");
         }
     }
 
@@ -139,7 +139,7 @@ final class Iscsi implements AutoCloseable {
         send(request, keys.getBytes(StandardCharsets.UTF_8));
         Pdu said = read();
         if (said.kind() != LOGIN_REPLY) {
-            throw new IOException(String.format("a login is answered by a message 0x%02x", said.kind()));
+            throw new IOException(String.format("unexpected login response: opcode 0x%02x", said.kind()));
         }
         int refusal = said.header().getShort(36);
         if (refusal != 0) {
@@ -169,7 +169,7 @@ final class Iscsi implements AutoCloseable {
             digest.update(secret.getBytes(StandardCharsets.US_ASCII));
             return HexFormat.of().formatHex(digest.digest(HexFormat.of().parseHex(challenge)));
         } catch (GeneralSecurityException | IllegalArgumentException e) {
-            throw new IOException("it asks for a proof that can't be given: " + asked.keySet(), e);
+            throw new IOException("unsupported authentication challenge: " + asked.keySet(), e);
         }
     }
 
@@ -177,7 +177,7 @@ final class Iscsi implements AutoCloseable {
     String serial(int lun) throws IOException {
         byte[] page = command(lun, 255, 0x12, 1, 0x80, 0, 255, 0);
         if (page.length < 4) {
-            throw new IOException("a serial number that is cut short");
+            throw new IOException("truncated serial number");
         }
         int length = Math.min(page[3] & 0xff, page.length - 4);
         // some end it with a zero byte
@@ -190,7 +190,7 @@ final class Iscsi implements AutoCloseable {
     long bytes(int lun) throws IOException {
         byte[] said = command(lun, 32, 0x9e, 0x10, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 32, 0, 0);
         if (said.length < 12) {
-            throw new IOException("a size that is cut short");
+            throw new IOException("truncated capacity data");
         }
         ByteBuffer size = ByteBuffer.wrap(said);
         return (size.getLong() + 1) * size.getInt();
@@ -242,17 +242,17 @@ final class Iscsi implements AutoCloseable {
             }
             if (said.kind() == REJECT) {
                 throw new IOException(
-                        "it rejects a command, reason " + said.header().get(2));
+                        "the target rejected a command, reason " + said.header().get(2));
             }
             if ((said.kind() != REPLY && said.kind() != DATA_IN)
                     || said.header().getInt(16) != task) {
-                throw new IOException(String.format("a command is answered by a message 0x%02x", said.kind()));
+                throw new IOException(String.format("unexpected command response: opcode 0x%02x", said.kind()));
             }
             boolean ends = said.kind() == REPLY || (said.header().get(1) & 1) != 0;
             if (said.kind() == DATA_IN) {
                 int offset = said.header().getInt(40);
                 if (offset < 0 || offset + said.data().limit() > data.capacity()) {
-                    throw new IOException("more data than was asked for");
+                    throw new IOException("the target sent more data than requested");
                 }
                 data.position(offset).put(said.data());
             }
@@ -284,7 +284,7 @@ final class Iscsi implements AutoCloseable {
         int more = 4 * (header[4] & 0xff);
         int length = ByteBuffer.wrap(header).getInt(4) & 0xffffff;
         if (length > MAX_DATA) {
-            throw new IOException("a message of " + length + " bytes");
+            throw new IOException("oversized message of " + length + " bytes");
         }
         in.readFully(new byte[more]);
         byte[] data = new byte[length];

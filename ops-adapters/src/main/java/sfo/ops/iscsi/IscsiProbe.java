@@ -73,9 +73,9 @@ final class IscsiProbe {
             long bytes = session.bytes(lun.number());
             session.firstBlock(lun.number());
             if (!serial.equals(lun.serial())) {
-                return "its serial is " + serial + ", expected " + lun.serial();
+                return "the serial number is " + serial + ", expected " + lun.serial();
             }
-            return bytes == lun.bytes() ? "" : "it has " + bytes + " bytes, expected " + lun.bytes();
+            return bytes == lun.bytes() ? "" : "the LUN has " + bytes + " bytes, expected " + lun.bytes();
         } catch (IOException e) {
             return String.valueOf(e.getMessage());
         }

@@ -79,9 +79,10 @@ public final class KernelIscsiAdapter implements Adapter<IscsiServer> {
         List<ServedTarget> wanted = new ArrayList<>();
         for (IscsiTarget target : resource.targets()) {
             if (!target.clients().isEmpty()) {
-                throw new HostException("target " + target.name() + " is restricted to " + String.join(", ", target.clients())
-                        + ", but the kernel iSCSI server can restrict access only by initiator name; run: sfo target set "
-                        + resource.group() + " " + target.name() + " --everyone");
+                throw new HostException(
+                        "target " + target.name() + " is restricted to " + String.join(", ", target.clients())
+                                + ", but the kernel iSCSI server can restrict access only by initiator name; run: sfo target set "
+                                + resource.group() + " " + target.name() + " --everyone");
             }
             wanted.add(ServedTarget.of(target, resource.mounts()));
         }

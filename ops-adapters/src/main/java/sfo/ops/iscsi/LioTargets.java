@@ -115,7 +115,10 @@ final class LioTargets {
                 String rename = "recreate the group's target with a different --iqn";
                 taken.add(
                         alias.startsWith(ALIAS)
-                                ? new Lack("target " + iqn + " is already served on this appliance for group " + alias.split(" ")[1], rename)
+                                ? new Lack(
+                                        "target " + iqn + " is already served on this appliance for group "
+                                                + alias.split(" ")[1],
+                                        rename)
                                 : new Lack(
                                         "target " + iqn + " already exists in this host's own iSCSI configuration",
                                         "targetcli /iscsi delete " + iqn + ", or " + rename));

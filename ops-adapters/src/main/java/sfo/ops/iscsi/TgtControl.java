@@ -176,17 +176,20 @@ final class TgtControl {
             int error = head.getInt();
             int length = head.getInt();
             if (error != 0) {
-                throw new HostException("the iSCSI server rejected the request \"" + what.strip() + "\": error " + error + " (" + socket + ")");
+                throw new HostException("the iSCSI server rejected the request \"" + what.strip() + "\": error " + error
+                        + " (" + socket + ")");
             }
             if (length < REPLY_HEADER || length > MAX_REPLY) {
-                throw new HostException("the iSCSI server's reply to \"" + what.strip() + "\" has an invalid length of " + length + " bytes");
+                throw new HostException("the iSCSI server's reply to \"" + what.strip() + "\" has an invalid length of "
+                        + length + " bytes");
             }
             return StandardCharsets.UTF_8
                     .decode(read(channel, key, length - REPLY_HEADER, what, call))
                     .toString()
                     .replace("\0", "");
         } catch (IOException e) {
-            throw new HostException("the iSCSI server is not responding to \"" + what.strip() + "\" at " + socket + ": " + e, e);
+            throw new HostException(
+                    "the iSCSI server is not responding to \"" + what.strip() + "\" at " + socket + ": " + e, e);
         }
     }
 

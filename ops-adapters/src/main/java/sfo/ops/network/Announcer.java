@@ -175,7 +175,12 @@ final class Announcer implements AutoCloseable {
         try {
             packet.send();
         } catch (HostException e) {
-            LOG.warn("stopped sending {} packets on {} in network namespace {} early: {}", key.what(), key.device(), key.where(), e.getMessage());
+            LOG.warn(
+                    "stopped sending {} packets on {} in network namespace {} early: {}",
+                    key.what(),
+                    key.device(),
+                    key.where(),
+                    e.getMessage());
             stop(key, one);
         }
     }

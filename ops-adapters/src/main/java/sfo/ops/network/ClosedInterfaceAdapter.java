@@ -50,7 +50,8 @@ final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
     static Nic nic(FailoverInterface definition, String appliance) throws HostException {
         Nic nic = definition.nics().get(appliance);
         if (nic == null) {
-            throw new HostException("the group defines no NIC on appliance " + appliance + " for " + definition.slot() + "; recreate the group with a NIC for this appliance: sfo group destroy, sfo group create");
+            throw new HostException("the group defines no NIC on appliance " + appliance + " for " + definition.slot()
+                    + "; recreate the group with a NIC for this appliance: sfo group destroy, sfo group create");
         }
         return nic;
     }

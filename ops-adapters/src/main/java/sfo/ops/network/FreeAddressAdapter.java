@@ -110,7 +110,8 @@ final class FreeAddressAdapter implements Adapter<FreeAddress> {
                         .append(found);
             }
         });
-        throw new HostException(text + ". Remove the address from the host that uses it, or recreate the group with another address: sfo group destroy "
+        throw new HostException(text
+                + ". Remove the address from the host that uses it, or recreate the group with another address: sfo group destroy "
                 + resource.group() + ", sfo group create");
     }
 
@@ -186,7 +187,8 @@ final class FreeAddressAdapter implements Adapter<FreeAddress> {
                 }
             }
             answers.forEach((address, who) -> found.put(
-                    address.getHostAddress(), "in use on the wire of " + nic.name() + ": " + String.join(", ", who)));
+                    address.getHostAddress(),
+                    "in use by another host on " + nic.name() + ": " + String.join(", ", who)));
         }
         return new Facts(found);
     }

@@ -82,9 +82,10 @@ final class LeaseAdapter implements Adapter<IsolationLease> {
                 """.replace("SLOT", slot) + added(slot, until.getOrDefault(resource.group(), System.nanoTime()));
         Exec.Output made = nft(host, script, call);
         if (!made.ok()) {
-            throw new HostException("cannot create the isolation lease on " + slot + " in " + host + ": "
-                    + made.err().strip()
-                    + "; use Linux 5.16 or newer with CONFIG_NETFILTER_EGRESS (see: uname -r), or create the group without --lease");
+            throw new HostException(
+                    "cannot create the isolation lease on " + slot + " in " + host + ": "
+                            + made.err().strip()
+                            + "; use Linux 5.16 or newer with CONFIG_NETFILTER_EGRESS (see: uname -r), or create the group without --lease");
         }
         // all else works as well without it, until the day on which it is needed
         if (!holds(resource, inspect(resource, call))) {
@@ -104,8 +105,8 @@ final class LeaseAdapter implements Adapter<IsolationLease> {
         Exec.Output gone = nft(host, "delete table " + table(resource.slot()), call);
         // one that takes it away has nothing to say
         if (!gone.out().isEmpty() || (!gone.ok() && !isMissing(gone))) {
-            throw new HostException("failed to remove the isolation lease on " + resource.slot() + " in " + host + ": nft: "
-                    + (gone.err() + gone.out()).strip());
+            throw new HostException("failed to remove the isolation lease on " + resource.slot() + " in " + host
+                    + ": nft: " + (gone.err() + gone.out()).strip());
         }
     }
 
@@ -132,7 +133,8 @@ final class LeaseAdapter implements Adapter<IsolationLease> {
         } else {
             written.remove(group.name());
             if (!isMissing(renewed)) {
-                throw new HostException("nft failed to renew the isolation lease in " + host + ": " + renewed.err().strip());
+                throw new HostException("nft failed to renew the isolation lease in " + host + ": "
+                        + renewed.err().strip());
             }
         }
     }

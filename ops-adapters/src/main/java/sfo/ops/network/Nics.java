@@ -109,10 +109,7 @@ final class Nics {
                 boolean byItself = to.startsWith("fe80:") || to.startsWith("ff00:");
                 boolean unicast = route.path("type").asText("unicast").equals("unicast");
                 if (route.path("dev").asText().equals(device) && unicast && !byItself) {
-                    return Optional.of(
-                            to.equals("default")
-                                    ? "used by the default route"
-                                    : "used by a route to " + to);
+                    return Optional.of(to.equals("default") ? "used by the default route" : "used by a route to " + to);
                 }
             }
             return Optional.empty();

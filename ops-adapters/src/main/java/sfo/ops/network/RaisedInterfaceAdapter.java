@@ -97,8 +97,8 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
     /** The interface that its own step made. */
     static Ip.Link closed(Ip ip, Namespace group, String slot, Call call) throws HostException {
         return ip.link(group, slot, call)
-                .orElseThrow(() -> new HostException("interface " + slot + " does not exist in network namespace " + group
-                        + "; the closed-interface step must create it first"));
+                .orElseThrow(() -> new HostException("interface " + slot + " does not exist in network namespace "
+                        + group + "; the closed-interface step must create it first"));
     }
 
     /** Link up. Its addresses bring no route with them. */
@@ -188,7 +188,8 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
         }
         if (known.isEmpty()) {
             call.progress()
-                    .accept(definition.slot() + " has no gateway or known neighbour to probe; checking only the carrier");
+                    .accept(definition.slot()
+                            + " has no gateway or known neighbour to probe; checking only the carrier");
         } else {
             try (Inquiry inquiry = new Inquiry()) {
                 inquiry.neighbours(group, link, known, call);

@@ -57,9 +57,10 @@ final class SpareNic {
             Ip.Link nic = Nics.named(device, ip.links(host, call), slot);
             Optional<String> use = nics.whyNotSpare(nic, call);
             if (use.isPresent()) {
-                throw new HostException("cannot move NIC " + device + " into network namespace " + group + ": " + use.get()
-                        + ". Free the NIC, or recreate the group with this NIC shared or with another NIC: sfo group destroy "
-                        + resource.group() + ", sfo group create");
+                throw new HostException(
+                        "cannot move NIC " + device + " into network namespace " + group + ": " + use.get()
+                                + ". Free the NIC, or recreate the group with this NIC shared or with another NIC: sfo group destroy "
+                                + resource.group() + ", sfo group create");
             }
             free.apply(new FreeAddress(resource.group(), resource.definition(), resource.appliance()), call);
             ip.act(

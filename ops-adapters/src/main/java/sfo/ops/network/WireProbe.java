@@ -85,8 +85,7 @@ final class WireProbe implements LifeProbe {
         List<JsonNode> answers = ip.askAny(host, questions, call);
         List<Ip.Link> links = answers.isEmpty() ? List.of() : Ip.links(answers.get(0));
         if (links.isEmpty()) {
-            throw new HostException(
-                    "ip listed no network interfaces, not even lo; run: ip -j addr show");
+            throw new HostException("ip listed no network interfaces, not even lo; run: ip -j addr show");
         }
         Map<InetAddress, JsonNode> routes = new HashMap<>();
         for (JsonNode answer : answers) {
@@ -115,9 +114,7 @@ final class WireProbe implements LifeProbe {
             InetAddress address, Way way, Map<InetAddress, Set<String>> answers, Optional<String> failure) {
         if (way.own()) {
             return unasked(
-                    address,
-                    Optional.empty(),
-                    "is a local address of this appliance, so a response proves nothing");
+                    address, Optional.empty(), "is a local address of this appliance, so a response proves nothing");
         }
         if (way.device().isEmpty()) {
             return unasked(address, Optional.empty(), "no route to this address");

@@ -67,8 +67,9 @@ public final class AnsweringSharesAdapter implements Adapter<AnsweringShares> {
         Map<String, String> silent = silent(resource, resource.shares(), call);
         while (!silent.isEmpty()) {
             if (System.nanoTime() > giveUpAt) {
-                throw new HostException("shares of " + resource.group() + " are not responding in the group's network namespace at "
-                        + resource.address() + ": " + words(silent) + "; check the SMB and NFS server logs");
+                throw new HostException(
+                        "shares of " + resource.group() + " are not responding in the group's network namespace at "
+                                + resource.address() + ": " + words(silent) + "; check the SMB and NFS server logs");
             }
             RunFiles.pause(RETRY);
             silent = silent(resource, still(resource.shares(), silent), call);

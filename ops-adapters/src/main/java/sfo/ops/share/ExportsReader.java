@@ -191,7 +191,8 @@ final class ExportsReader {
     /** Without it, clients would have to prove less than before. */
     private static void need(String option, String value, String offered) {
         if (!List.of(value.split(":")).contains(offered)) {
-            throw new Invalid("option", option, offered + " in the list: a group's NFS server does not support Kerberos or TLS");
+            throw new Invalid(
+                    "option", option, offered + " in the list: a group's NFS server does not support Kerberos or TLS");
         }
     }
 }

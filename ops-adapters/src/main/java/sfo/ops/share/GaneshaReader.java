@@ -198,7 +198,9 @@ final class GaneshaReader {
         String access = settings.getOrDefault("access_type", "None");
         if (!access.equalsIgnoreCase("rw") && !access.equalsIgnoreCase("ro")) {
             throw new Invalid(
-                    "Access_Type", access, "RO or RW for each client: a share cannot exclude individual clients of an allowed network");
+                    "Access_Type",
+                    access,
+                    "RO or RW for each client: a share cannot exclude individual clients of an allowed network");
         }
         Map<String, String> options = new TreeMap<>();
         List<String> lost = new ArrayList<>();
@@ -208,7 +210,8 @@ final class GaneshaReader {
                 case "protocols" -> protocols(value, options);
                 case "sectype" -> {
                     if (!List.of(lower(value).split(", ")).contains("sys")) {
-                        throw new Invalid("SecType", value, "sys in the list: a group's NFS server does not support Kerberos");
+                        throw new Invalid(
+                                "SecType", value, "sys in the list: a group's NFS server does not support Kerberos");
                     }
                 }
                 default -> {
@@ -246,7 +249,9 @@ final class GaneshaReader {
         boolean four = value.contains("4") && served.contains("4");
         if (!three && !four) {
             throw new Invalid(
-                    "Protocols", value, "3, 4 or both, limited to the versions that NFS_CORE_PARAM enables (" + served + ")");
+                    "Protocols",
+                    value,
+                    "3, 4 or both, limited to the versions that NFS_CORE_PARAM enables (" + served + ")");
         }
         if (three != four) {
             options.put("Protocols", three ? "3" : "4");

@@ -225,8 +225,8 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
             List<String> argv = List.of("unshare", "--mount", "/bin/sh", script(server), "stop");
             exec.need(call, GroupServers.inside(resource.group(), argv), "");
             if (serves(resource, call)) {
-                throw new HostException(
-                        "nsenter reported success, but the kernel NFS server of " + resource.group() + " is still running");
+                throw new HostException("nsenter reported success, but the kernel NFS server of " + resource.group()
+                        + " is still running");
             }
             RunFiles.delete(server.folder());
         }

@@ -26,7 +26,10 @@ record NfsGrant(String client, boolean readOnly, Map<String, String> options, Li
         for (NfsGrant grant : grants) {
             if (grant.readOnly != first.readOnly || !grant.options.equals(first.options)) {
                 throw new Invalid(
-                        "client", grant.client, "the same access options as \"" + first.client + "\": all clients of a share have the same options");
+                        "client",
+                        grant.client,
+                        "the same access options as \"" + first.client
+                                + "\": all clients of a share have the same options");
             }
             lost.addAll(grant.lost);
         }

@@ -107,7 +107,7 @@ final class NfsProbe {
         if (ANSWERS.contains(status)) {
             return "";
         }
-        return status == 70 ? "its folder is gone (NFS3ERR_STALE)" : "NFSv3 status " + status;
+        return status == 70 ? "the exported directory does not exist (NFS3ERR_STALE)" : "NFSv3 status " + status;
     }
 
     private static int millis(Call call) {

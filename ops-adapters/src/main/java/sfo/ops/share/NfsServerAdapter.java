@@ -160,7 +160,8 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
     private void awaitExports(Server server, String exports, Call call) throws HostException {
         String said = exports(showExports(server, call).out());
         while (!said.equals(exports) && !exports.isEmpty()) {
-            call.check("waiting for the NFS server of " + server.group() + " to serve '" + exports + "' (currently serving '" + said + "'): " + RunFiles.tail(server.file("ganesha.log")));
+            call.check("waiting for the NFS server of " + server.group() + " to serve '" + exports
+                    + "' (currently serving '" + said + "'): " + RunFiles.tail(server.file("ganesha.log")));
             RunFiles.pause();
             said = exports(showExports(server, call).out());
         }
@@ -179,7 +180,8 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         String news = "";
         while (!news.contains("Reread exports complete")) {
             if (news.contains("Error while parsing")) {
-                throw new HostException("the NFS server of " + server.group() + " rejected the export configuration: " + news);
+                throw new HostException(
+                        "the NFS server of " + server.group() + " rejected the export configuration: " + news);
             }
             call.check("waiting for the NFS server of " + server.group() + " to reload its exports");
             RunFiles.pause();

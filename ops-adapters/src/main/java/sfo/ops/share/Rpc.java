@@ -93,7 +93,7 @@ final class Rpc implements AutoCloseable {
             mark = in.readInt();
             int length = mark & ~LAST_FRAGMENT;
             if (length > MAX_REPLY - whole.size()) {
-                throw new IOException("a reply of more than " + MAX_REPLY + " bytes");
+                throw new IOException("reply larger than " + MAX_REPLY + " bytes");
             }
             whole.writeBytes(in.readNBytes(length));
         } while ((mark & LAST_FRAGMENT) == 0);
@@ -112,18 +112,18 @@ final class Rpc implements AutoCloseable {
             opaque(reply);
             int refused = reply.getInt();
             if (refused != 0) {
-                throw new IOException("the server does not offer it (RPC status " + refused + ")");
+                throw new IOException("the server does not support the call (RPC status " + refused + ")");
             }
             return reply;
         } catch (java.nio.BufferUnderflowException e) {
-            throw new IOException("a reply that is cut short", e);
+            throw new IOException("truncated reply", e);
         }
     }
 
     static byte[] opaque(ByteBuffer results) throws IOException {
         int length = results.getInt();
         if (length < 0 || length > results.remaining()) {
-            throw new IOException("a reply that is cut short");
+            throw new IOException("truncated reply");
         }
         byte[] value = new byte[length];
         results.get(value);

@@ -52,7 +52,8 @@ public final class SettingsFile {
                     .filter(line -> !line.isEmpty() && !line.startsWith("#") && !line.startsWith(";"))
                     .findFirst();
             if (first.isEmpty()) {
-                items.add(new Import.Skipped(file.toString(), file.toString(), "the file is empty or contains only comments"));
+                items.add(new Import.Skipped(
+                        file.toString(), file.toString(), "the file is empty or contains only comments"));
             } else if (first.get().startsWith("/") || first.get().startsWith("\"")) {
                 exports.put(file, text);
             } else if (SAMBA.matcher(text).find()) {

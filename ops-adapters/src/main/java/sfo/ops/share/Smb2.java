@@ -165,19 +165,19 @@ final class Smb2 implements AutoCloseable {
             tree = command == TREE_CONNECT && status == 0 ? reply.getInt(36) : tree;
             return status;
         } catch (IndexOutOfBoundsException | BufferUnderflowException e) {
-            throw new IOException("a reply that is cut short", e);
+            throw new IOException("truncated reply", e);
         }
     }
 
     private ByteBuffer reply() throws IOException {
         int length = in.readInt();
         if (length < HEADER || length > MAX_REPLY) {
-            throw new IOException("a reply of " + length + " bytes");
+            throw new IOException("invalid reply length of " + length + " bytes");
         }
         byte[] whole = in.readNBytes(length);
         ByteBuffer reply = ByteBuffer.wrap(whole).order(ByteOrder.LITTLE_ENDIAN);
         if (whole.length < length || reply.getInt(0) != 0x424D53FE) {
-            throw new IOException("a reply that is no SMB 2");
+            throw new IOException("the reply is not SMB 2");
         }
         return reply;
     }

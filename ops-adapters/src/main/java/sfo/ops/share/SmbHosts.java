@@ -36,7 +36,8 @@ record SmbHosts(List<String> allow, List<String> deny) {
         List<String> allow = SmbSettings.words(allowed);
         List<String> deny = SmbSettings.words(denied);
         if (hasExcept(allow)) {
-            throw new Invalid(ALLOW, allowed, "no EXCEPT: a share cannot exclude individual clients of an allowed network");
+            throw new Invalid(
+                    ALLOW, allowed, "no EXCEPT: a share cannot exclude individual clients of an allowed network");
         }
         if (allow.isEmpty()) {
             return new SmbHosts(allow, deny);

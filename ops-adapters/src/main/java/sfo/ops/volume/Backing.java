@@ -111,7 +111,8 @@ record Backing(Path path, Volume volume) {
     /** What a core daemon needs to know of it. */
     List<String> arguments() throws HostException {
         if (!Files.exists(path)) {
-            throw new HostException("the backing storage of volume " + volume.name() + ", " + path + ", does not exist");
+            throw new HostException(
+                    "the backing storage of volume " + volume.name() + ", " + path + ", does not exist");
         }
         needFree();
         return Core.arguments(path, isDevice(), isWrittenDirectly(), volume.bytes());
@@ -126,8 +127,9 @@ record Backing(Path path, Volume volume) {
             throw new HostException("cannot determine what is using " + path + ": " + e.getMessage(), e);
         }
         if (used) {
-            throw new HostException("the backing storage of volume " + volume.name() + ", " + path
-                    + ", is in use by this host, bypassing the mirror; unmount it (see: lsblk) and remove it from the boot configuration, such as /etc/fstab");
+            throw new HostException(
+                    "the backing storage of volume " + volume.name() + ", " + path
+                            + ", is in use by this host, bypassing the mirror; unmount it (see: lsblk) and remove it from the boot configuration, such as /etc/fstab");
         }
     }
 

@@ -106,8 +106,8 @@ final class BtrfsVolume implements SnapshotVolume {
         Path folder = Path.of(to.text());
         try {
             if (!Files.isDirectory(folder)) {
-                throw new HostException(
-                        "destination " + folder + " is not a directory on this appliance; mount or create it on each appliance");
+                throw new HostException("destination " + folder
+                        + " is not a directory on this appliance; mount or create it on each appliance");
             }
             if (folder.toRealPath().startsWith(root.toRealPath())) {
                 throw new HostException("destination " + folder + ": expected a directory outside the volume");
@@ -153,7 +153,8 @@ final class BtrfsVolume implements SnapshotVolume {
                     + output.err().strip()
                     + (removed.ok()
                             ? ""
-                            : "; if a partial copy remains there, run: btrfs subvolume delete " + to.text() + "/" + name));
+                            : "; if a partial copy remains there, run: btrfs subvolume delete " + to.text() + "/"
+                                    + name));
         }
         exec.need(call, words(to, "btrfs", "filesystem", "sync", to.text()), "");
     }
@@ -179,7 +180,8 @@ final class BtrfsVolume implements SnapshotVolume {
         String bytes =
                 (count(output.out(), "data_bytes_scrubbed") + count(output.out(), "tree_bytes_scrubbed")) + " bytes";
         if (errors > mended || output.exit() == UNMENDED) {
-            throw new HostException(errors + " errors, " + mended + " repaired, in " + bytes + "; find the affected files in the kernel log (dmesg) and restore them from a backup");
+            throw new HostException(errors + " errors, " + mended + " repaired, in " + bytes
+                    + "; find the affected files in the kernel log (dmesg) and restore them from a backup");
         }
         return bytes + " read, " + (errors == 0 ? "no errors" : errors + " errors, all repaired");
     }

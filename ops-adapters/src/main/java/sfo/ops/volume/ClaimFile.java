@@ -50,8 +50,8 @@ final class ClaimFile {
             return texts.stream().map(text -> Json.read(text, Claim.class)).max(Comparator.naturalOrder());
         } catch (IOException | UncheckedIOException e) {
             throw new HostException(
-                    "cannot read " + file + ", so the appliance that last served this volume is unknown: " + e.getMessage()
-                            + "; inspect the file and remove it if it is damaged",
+                    "cannot read " + file + ", so the appliance that last served this volume is unknown: "
+                            + e.getMessage() + "; inspect the file and remove it if it is damaged",
                     e);
         }
     }

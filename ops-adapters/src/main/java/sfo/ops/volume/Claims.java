@@ -20,12 +20,14 @@ final class Claims {
         if (claim.conflictsWith(seen)) {
             throw new StaleClaim(
                     what + " has seen claim " + seen.tag() + ", and claim " + claim.tag()
-                            + " is a different claim of the same generation; to choose between them, run: sfo resolve " + group,
+                            + " is a different claim of the same generation; to choose between them, run: sfo resolve "
+                            + group,
                     seen.generation());
         }
         if (claim.compareTo(seen) < 0) {
             throw new StaleClaim(
-                    what + " has seen claim " + seen.tag() + ", so the lower claim " + claim.tag() + " is refused; to find the active appliance, run: sfo status " + group,
+                    what + " has seen claim " + seen.tag() + ", so the lower claim " + claim.tag()
+                            + " is refused; to find the active appliance, run: sfo status " + group,
                     seen.generation());
         }
     }

@@ -431,7 +431,8 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
             Claims.refuseStale(record, claim);
             DrbdStatus now = side.up(volume, call);
             if (!now.isPrimary()) {
-                throw new HostException("volume " + volume.name() + " is not primary on this appliance, so it cannot be mirrored from here");
+                throw new HostException("volume " + volume.name()
+                        + " is not primary on this appliance, so it cannot be mirrored from here");
             }
             if (!now.isConnected() && !equal) {
                 other.begins();

@@ -1,6 +1,7 @@
 package sfo.ops.volume;
 
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 
@@ -16,9 +17,16 @@ record DrbdPeer(String name, boolean diskless, Map<String, String> values) {
         List<DrbdPeer> withDisk =
                 peers.stream().filter(peer -> !peer.diskless()).toList();
         List<DrbdPeer> named = withDisk.stream()
-                .filter(peer -> members.stream().anyMatch(member -> (peer.name() + ".").startsWith(member + ".")))
+                .filter(peer -> members.stream().anyMatch(member -> sameHost(peer.name(), member)))
                 .toList();
         return named.isEmpty() ? withDisk : named;
+    }
+
+    /** Ignores case, and a domain suffix that only one of the names has. */
+    private static boolean sameHost(String first, String second) {
+        String one = first.toLowerCase(Locale.ROOT) + ".";
+        String other = second.toLowerCase(Locale.ROOT) + ".";
+        return one.startsWith(other) || other.startsWith(one);
     }
 
     String value(String key) {

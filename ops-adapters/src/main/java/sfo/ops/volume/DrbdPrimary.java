@@ -71,8 +71,9 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
             Claims.refuseStale(record, resource.claim());
             DrbdStatus now = side.up(resource.volume(), call);
             if (now.disk().equals("Inconsistent") && !now.isPrimary()) {
-                throw new HostException("volume " + resource.volume().name()
-                        + " is inconsistent: a resync did not finish, so this replica cannot be promoted. Bring the primary back online first");
+                throw new HostException(
+                        "volume " + resource.volume().name()
+                                + " is inconsistent: a resync did not finish, so this replica cannot be promoted. Bring the primary back online first");
             }
             if (!now.isPrimary()) {
                 side.disk.requireSame(resource.volume(), call);
@@ -98,8 +99,8 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
             if (side.status(resource.volume(), call)
                     .filter(DrbdStatus::isPrimary)
                     .isEmpty()) {
-                throw new HostException("drbdadm succeeded, but DRBD resource "
-                        + DrbdSide.resource(resource.volume()) + " is not primary");
+                throw new HostException("drbdadm succeeded, but DRBD resource " + DrbdSide.resource(resource.volume())
+                        + " is not primary");
             }
         }
     }

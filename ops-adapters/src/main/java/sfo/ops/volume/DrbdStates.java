@@ -42,8 +42,9 @@ final class DrbdStates {
         if (now.isPrimary() && !ours) {
             why = " is already primary on this appliance; unmount it, then run: drbdadm secondary " + resource;
         } else if (now.disk().equals("Inconsistent") && now.peerDisk().equals("Inconsistent")) {
-            why = " is Inconsistent on both appliances; on the appliance with the correct data, run: drbdadm primary --force " + resource
-                    + ", then drbdadm secondary " + resource;
+            why =
+                    " is Inconsistent on both appliances; on the appliance with the correct data, run: drbdadm primary --force "
+                            + resource + ", then drbdadm secondary " + resource;
         } else if (alone) {
             why =
                     " is disconnected and has local writes that the peer does not have; run on both appliances: drbdadm adjust "
@@ -59,8 +60,8 @@ final class DrbdStates {
                     Role.PRIMARY,
                     Sync.FAILED,
                     0,
-                    "DRBD resource " + resource + " was promoted outside the agent; to demote it, run: drbdadm secondary "
-                            + resource);
+                    "DRBD resource " + resource
+                            + " was promoted outside the agent; to demote it, run: drbdadm secondary " + resource);
         }
         if (!now.disk().equals("UpToDate")) {
             return record.state(Role.PRIMARY, Sync.FAILED, 0, disk(now, resource));
@@ -91,7 +92,8 @@ final class DrbdStates {
                                         + resource);
             }
             case "Outdated" -> {
-                return record.state(Role.SECONDARY, Sync.OUTDATED, 0, "DRBD: Outdated, the primary continued without this replica");
+                return record.state(
+                        Role.SECONDARY, Sync.OUTDATED, 0, "DRBD: Outdated, the primary continued without this replica");
             }
             default -> {
                 return record.state(record.role(), Sync.FAILED, 0, disk(now, resource));
@@ -113,13 +115,13 @@ final class DrbdStates {
     }
 
     private static String disk(DrbdStatus now, String resource) {
-        return "the disk of DRBD resource " + resource + " is " + now.disk() + "; repair the disk, then run: drbdadm attach "
-                + resource;
+        return "the disk of DRBD resource " + resource + " is " + now.disk()
+                + "; repair the disk, then run: drbdadm attach " + resource;
     }
 
     /** DRBD goes by itself to StandAlone for no other reason than these. */
     private static String dropped(String resource) {
-        return "DRBD dropped the connection: the replicas have diverged (split brain) or their settings differ (see dmesg); on the appliance whose writes you want to discard, run: drbdadm connect --discard-my-data " + resource
-                + ", then on the other appliance: drbdadm connect " + resource;
+        return "DRBD dropped the connection: the replicas have diverged (split brain) or their settings differ (see dmesg); on the appliance whose writes you want to discard, run: drbdadm connect --discard-my-data "
+                + resource + ", then on the other appliance: drbdadm connect " + resource;
     }
 }

@@ -86,8 +86,9 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
             mount = Optional.empty();
         }
         if (mount.isPresent() && !isOf(mount.get(), disk)) {
-            throw new HostException(point + " is in use: " + mount.get().source() + " is mounted there; expected volume "
-                    + resource.volume().name() + " or nothing; run: umount " + point);
+            throw new HostException(
+                    point + " is in use: " + mount.get().source() + " is mounted there; expected volume "
+                            + resource.volume().name() + " or nothing; run: umount " + point);
         }
         if (mount.isEmpty()) {
             MadeFolders.make(point);
@@ -157,8 +158,9 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
             if (Files.isDirectory(disk)
                     && Files.getAttribute(disk, "unix:dev")
                             .equals(Files.getAttribute(disk.resolveSibling(""), "unix:dev"))) {
-                throw new HostException(
-                        disk + " is a plain directory; expected the volume's subvolume or dataset to be mounted there; see: zfs list, findmnt " + disk);
+                throw new HostException(disk
+                        + " is a plain directory; expected the volume's subvolume or dataset to be mounted there; see: zfs list, findmnt "
+                        + disk);
             }
         } catch (IOException e) {
             throw new HostException("cannot inspect " + disk + ": " + e.getMessage(), e);

@@ -75,7 +75,8 @@ public final class FoundStorage {
                         .completeOnTimeout(
                                 unknown(
                                         kind,
-                                        "timed out; to find the hung process, run: ps ax | grep " + kind.replace(":", "")),
+                                        "timed out; to find the hung process, run: ps ax | grep "
+                                                + kind.replace(":", "")),
                                 call.left().toMillis(),
                                 TimeUnit.MILLISECONDS))
                 .toList();
@@ -148,7 +149,11 @@ public final class FoundStorage {
         Matcher device = DEVICE.matcher(events);
         if (now.isEmpty() || !device.find()) {
             return new FoundView(
-                    Volume.DRBD + name, 0, "", "down", "the resource is down, so its size is unknown; run: drbdadm up " + name);
+                    Volume.DRBD + name,
+                    0,
+                    "",
+                    "down",
+                    "the resource is down, so its size is unknown; run: drbdadm up " + name);
         }
         String type = mounted.getOrDefault("/dev/drbd" + device.group(1), "");
         long bytes = 1024 * Long.parseLong(device.group(2));

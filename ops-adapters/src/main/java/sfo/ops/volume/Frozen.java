@@ -47,7 +47,9 @@ final class Frozen {
             if (!freeze.ok()) {
                 throw new HostException("cannot freeze " + point + ": "
                         + freeze.err().strip()
-                        + (refused ? "; another process has frozen it; to thaw it, run: fsfreeze --unfreeze " + point : ""));
+                        + (refused
+                                ? "; another process has frozen it; to thaw it, run: fsfreeze --unfreeze " + point
+                                : ""));
             }
             return work.run();
         } finally {

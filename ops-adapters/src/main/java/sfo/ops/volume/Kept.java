@@ -61,7 +61,8 @@ final class Kept {
                 kept.thread.start();
             }
         } catch (IOException e) {
-            throw new HostException("cannot save a split-brain copy of " + backing.path() + " in " + folder + ": " + e.getMessage(), e);
+            throw new HostException(
+                    "cannot save a split-brain copy of " + backing.path() + " in " + folder + ": " + e.getMessage(), e);
         }
         return kept;
     }
@@ -104,16 +105,17 @@ final class Kept {
         if (progress.isPresent()) {
             throw new HostException(progress.get());
         } else if (!failure.isEmpty()) {
-            throw new HostException(
-                    "cannot save the split-brain copy of volume " + of.volume().name() + " to " + file + ": " + failure);
+            throw new HostException("cannot save the split-brain copy of volume "
+                    + of.volume().name() + " to " + file + ": " + failure);
         }
     }
 
     /** While the copy is made, how far it is, for people: it changes as it grows. */
     Optional<String> progress() {
         return thread.isAlive()
-                ? Optional.of("saving the split-brain copy of volume " + of.volume().name() + " to " + file + " first: "
-                        + (copied >> 20) + " of " + (backing.volume().bytes() >> 20) + " MiB")
+                ? Optional.of(
+                        "saving the split-brain copy of volume " + of.volume().name() + " to " + file + " first: "
+                                + (copied >> 20) + " of " + (backing.volume().bytes() >> 20) + " MiB")
                 : Optional.empty();
     }
 
@@ -157,9 +159,10 @@ final class Kept {
         Files.deleteIfExists(unfinished());
         long free = Files.getFileStore(folder).getUsableSpace();
         if (free < needed + ROOM_LEFT) {
-            throw new HostException("cannot save the split-brain copy of volume " + of.volume().name() + " to " + file + ": "
-                    + (free >> 20) + " MiB are free there, and " + ((needed + ROOM_LEFT) >> 20)
-                    + " MiB are needed; free up space in " + folder);
+            throw new HostException(
+                    "cannot save the split-brain copy of volume " + of.volume().name() + " to " + file + ": "
+                            + (free >> 20) + " MiB are free there, and " + ((needed + ROOM_LEFT) >> 20)
+                            + " MiB are needed; free up space in " + folder);
         }
     }
 

@@ -39,7 +39,8 @@ public interface Mirror {
     /** The state as a failover would find it: a disk that is elsewhere is reached for that. */
     default Found reach(String group, Volume volume, Call call) throws HostException {
         return new Found(
-                state(group, volume, call), volume.shared().map(disk -> "this appliance does not support disk reservations"));
+                state(group, volume, call),
+                volume.shared().map(disk -> "this appliance does not support disk reservations"));
     }
 
     /**

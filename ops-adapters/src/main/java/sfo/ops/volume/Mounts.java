@@ -232,8 +232,9 @@ final class Mounts {
         }
         return found.isEmpty()
                 ? Optional.empty()
-                : Optional.of(": still mounted in the mount namespace of " + String.join(", ", found.values())
-                        + "; stop each listed process, then try again. Processes started after mount --make-rshared / do not keep such a copy of the mount");
+                : Optional.of(
+                        ": still mounted in the mount namespace of " + String.join(", ", found.values())
+                                + "; stop each listed process, then try again. Processes started after mount --make-rshared / do not keep such a copy of the mount");
     }
 
     private static String name(Path process) {

@@ -165,7 +165,8 @@ final class NbdDevices {
         try {
             Path device = of(socket)
                     .orElseThrow(
-                            () -> new IOException("the kernel does not report the backend of an NBD device; Linux 5.14 or later is required"));
+                            () -> new IOException(
+                                    "the kernel does not report the backend of an NBD device; Linux 5.14 or later is required"));
             Native.isUsed(device); // a container may lack its node, or the right to open it
             Path limit = blocks.resolve(String.valueOf(device.getFileName())).resolve("queue/io_timeout");
             Files.writeString(limit, String.valueOf(RESEND.toMillis()));

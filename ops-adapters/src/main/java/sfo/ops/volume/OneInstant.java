@@ -100,7 +100,11 @@ final class OneInstant {
         try {
             nft("add table " + table + "\ndelete table " + table + "\n");
         } catch (HostException e) {
-            LOG.warn("Cannot determine whether the mirror link of {}/{} is blocked: {}", side.group, side.name, e.getMessage());
+            LOG.warn(
+                    "Cannot determine whether the mirror link of {}/{} is blocked: {}",
+                    side.group,
+                    side.name,
+                    e.getMessage());
         }
     }
 
@@ -130,9 +134,10 @@ final class OneInstant {
             while (!ask(other, side -> isBack(side, end.get(), asked, call))) {
                 if (System.nanoTime() - now > HEARD.toNanos()) {
                     waiting.put(replica, new Waiting(since, System.nanoTime()));
-                    throw new HostException("volume " + replica.name + " is waiting up to " + WAITS.toSeconds()
-                            + " s for volume " + other.name
-                            + ", whose primary has not reconnected; a group's replicas must stay crash-consistent with each other");
+                    throw new HostException(
+                            "volume " + replica.name + " is waiting up to " + WAITS.toSeconds()
+                                    + " s for volume " + other.name
+                                    + ", whose primary has not reconnected; a group's replicas must stay crash-consistent with each other");
                 }
                 LockSupport.parkNanos(POLL.toNanos());
             }

@@ -123,7 +123,8 @@ public final class PoolImport implements Adapter<ImportedPool> {
         Path point = Path.of(resource.mountPoint());
         List<Zfs.Pool> pools = zfs.pools(call);
         String guid = guid(resource, call)
-                .orElseThrow(() -> new HostException("zdb -l found no ZFS pool on " + disk(resource) + "; expected pool " + name + ", which is created with the volume (sfo cdp create)"));
+                .orElseThrow(() -> new HostException("zdb -l found no ZFS pool on " + disk(resource)
+                        + "; expected pool " + name + ", which is created with the volume (sfo cdp create)"));
         Optional<Zfs.Pool> ours = ours(pools, Optional.of(guid), resource);
         if (ours.isPresent() && !isPlaced(ours.get(), resource)) {
             zfs.export(ours.get().name(), point, call); // imported by hand, with another name or below another folder
@@ -211,7 +212,8 @@ public final class PoolImport implements Adapter<ImportedPool> {
             }
         }
         if (!isMountedHere(name, point)) {
-            throw new HostException("pool " + name + " is imported, but is missing or read-only at " + point + " for this agent; with zfs-fuse, start zfs-fuse and the agent in the same mount namespace");
+            throw new HostException("pool " + name + " is imported, but is missing or read-only at " + point
+                    + " for this agent; with zfs-fuse, start zfs-fuse and the agent in the same mount namespace");
         }
     }
 

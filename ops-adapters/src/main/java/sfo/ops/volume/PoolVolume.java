@@ -111,7 +111,8 @@ final class PoolVolume implements SnapshotVolume {
         }
         String above = to.text().substring(0, to.text().lastIndexOf('/'));
         if (!zfs.isThere(above, call)) {
-            throw new HostException("destination " + to.text() + ": parent dataset " + above + " does not exist; on each appliance, run: zfs create -p " + above);
+            throw new HostException("destination " + to.text() + ": parent dataset " + above
+                    + " does not exist; on each appliance, run: zfs create -p " + above);
         }
     }
 
@@ -156,8 +157,8 @@ final class PoolVolume implements SnapshotVolume {
             scrub = zfs.scrub(pool, call);
         }
         if (!scrub.clean()) {
-            throw new HostException(
-                    scrub.text() + "; list the affected files with zpool status -v " + pool + " and restore them from a backup");
+            throw new HostException(scrub.text() + "; list the affected files with zpool status -v " + pool
+                    + " and restore them from a backup");
         }
         return scrub.text();
     }

@@ -30,7 +30,8 @@ final class Primary {
         side.examine(call);
         MirrorRecord record = side.needRecord();
         if (record.role() != Role.PRIMARY || !side.coreDaemon.running()) {
-            throw new HostException("volume " + volume.name() + " is not primary on this appliance, so it cannot be mirrored from here");
+            throw new HostException("volume " + volume.name()
+                    + " is not primary on this appliance, so it cannot be mirrored from here");
         }
         Claims.refuseStale(record, claim);
         boolean same = record.target().equals(Optional.of(target));
@@ -43,8 +44,9 @@ final class Primary {
                     + "; the volume cannot be mirrored to another replica until they are delivered (policy BLOCK)");
         }
         if (same && volume.onLinkLoss() == Volume.LinkLoss.BLOCK) {
-            throw new HostException("volume " + volume.name() + " has been standalone since " + record.since() + ", and "
-                    + target.host() + " still offers the previous export; close that target, then reopen it");
+            throw new HostException(
+                    "volume " + volume.name() + " has been standalone since " + record.since() + ", and "
+                            + target.host() + " still offers the previous export; close that target, then reopen it");
         }
         if (!equal) {
             refuseAnotherStall(mirror, side, target, call);

@@ -102,8 +102,8 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
                 mirror.guard(side, resource.volume()).verify(call);
             }
             if (record.role() != Role.PRIMARY && record.sync() == Sync.INCONSISTENT) {
-                throw new HostException("volume " + side.name
-                        + " is inconsistent: a resync has been incomplete since " + record.since() + ", so this replica cannot be promoted. Bring the primary back online first");
+                throw new HostException("volume " + side.name + " is inconsistent: a resync has been incomplete since "
+                        + record.since() + ", so this replica cannot be promoted. Bring the primary back online first");
             }
             if (record.role() != Role.PRIMARY) {
                 Secondary.stopExport(side, call); // cuts whoever wrote until now

@@ -37,7 +37,8 @@ final class Provisioning {
             return;
         }
         if (side.front.running()) {
-            throw new HostException("volume " + side.name + " is in use on this appliance, so its backing storage cannot be replaced");
+            throw new HostException(
+                    "volume " + side.name + " is in use on this appliance, so its backing storage cannot be replaced");
         }
         backing.check();
         needNoOtherVolume();

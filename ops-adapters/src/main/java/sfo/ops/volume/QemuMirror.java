@@ -232,8 +232,8 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     public void format(String group, Volume volume, Call call) throws HostException {
         with(group, volume.name(), side -> {
             if (side.needRecord().role() != Role.PRIMARY || !side.front.running()) {
-                throw new HostException(
-                        "volume " + volume.name() + " is not primary on this appliance; only a primary volume can be formatted");
+                throw new HostException("volume " + volume.name()
+                        + " is not primary on this appliance; only a primary volume can be formatted");
             }
             Path point = side.folder().resolve("format");
             if (volume.fileSystem() == Volume.FileSystem.ZFS) {

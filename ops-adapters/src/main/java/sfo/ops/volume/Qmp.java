@@ -97,7 +97,8 @@ final class Qmp implements AutoCloseable {
             }
             return answer.path("return");
         } catch (IOException e) {
-            throw new HostException("lost the connection to the storage daemon at " + socket + ": " + e.getMessage(), e);
+            throw new HostException(
+                    "lost the connection to the storage daemon at " + socket + ": " + e.getMessage(), e);
         } finally {
             waiting.remove(id);
         }

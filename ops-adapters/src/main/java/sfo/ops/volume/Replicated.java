@@ -223,7 +223,8 @@ abstract class Replicated {
     void backTo(String name, Call call) throws HostException {
         List<String> all = snapshots(call);
         if (!all.contains(name)) {
-            throw new HostException("cannot roll back to snapshot " + name + ": it does not exist on this appliance, which has " + all);
+            throw new HostException(
+                    "cannot roll back to snapshot " + name + ": it does not exist on this appliance, which has " + all);
         }
         List<String> later = all.subList(all.indexOf(name) + 1, all.size());
         LOG.warn("Rolling {} back to snapshot {}: the primary does not have {}", path(), name, later);

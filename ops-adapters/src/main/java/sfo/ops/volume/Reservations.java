@@ -78,11 +78,11 @@ final class Reservations {
                     "the disk is a device-mapper device, and each underlying disk would need its own reservation");
         }
         if (Files.exists(blocks.resolve(name).resolve("partition"))) {
-            return Optional.of("the device is a partition, and a reservation would lock other hosts out of the whole disk");
+            return Optional.of(
+                    "the device is a partition, and a reservation would lock other hosts out of the whole disk");
         }
         if (Exec.find(tool).isEmpty()) {
-            return Optional.of(
-                    "the command " + tool + ", which reserves disks, is missing: apt-get install sg3-utils");
+            return Optional.of("the command " + tool + ", which reserves disks, is missing: apt-get install sg3-utils");
         }
         Output said = run(device, call, "--in", "--readonly", "--report-capabilities");
         if (NOT_OFFERED.contains(said.exit())) {
@@ -118,8 +118,9 @@ final class Reservations {
         each.forEach(key -> keys.add(key(key)));
         for (ReservationKey key : keys) {
             if (!key.isOfSameVolume(like)) {
-                throw new HostException(
-                        device + " is reserved by key " + key + ", which does not belong to this volume: another host or group uses the disk. If it is no longer in use, run: " + clearing(device));
+                throw new HostException(device + " is reserved by key " + key
+                        + ", which does not belong to this volume: another host or group uses the disk. If it is no longer in use, run: "
+                        + clearing(device));
             }
         }
         return keys;
@@ -210,7 +211,8 @@ final class Reservations {
         for (ReservationKey other : known) {
             if (other.generation() >= key.generation() && !other.equals(key) && !own.contains(other)) {
                 throw new HostException(device + " is reserved by " + other.words() + ", which is not lower than "
-                        + key.words() + ", so the reservation is refused; to find the active appliance, run: sfo status. If no host has the disk mounted, run: "
+                        + key.words()
+                        + ", so the reservation is refused; to find the active appliance, run: sfo status. If no host has the disk mounted, run: "
                         + clearing(device));
             }
         }
@@ -281,7 +283,7 @@ final class Reservations {
     }
 
     private static HostException garbage(Path device, String said) {
-        return new HostException("cannot determine the reservation of " + device + ": " + TOOL + " printed \"" + said.strip()
-                + "\"; expected the output format of sg3-utils 1.46");
+        return new HostException("cannot determine the reservation of " + device + ": " + TOOL + " printed \""
+                + said.strip() + "\"; expected the output format of sg3-utils 1.46");
     }
 }

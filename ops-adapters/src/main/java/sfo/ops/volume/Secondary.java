@@ -164,7 +164,8 @@ final class Secondary {
         boolean same = record.claim().equals(claim) && record.session().equals(link);
         if (record.role() != Role.SECONDARY || !same) {
             throw new HostException("volume " + side.name + " is " + record.role() + " under claim "
-                    + record.claim().tag() + ", link " + record.session() + "; the \"synced\" message for claim " + claim.tag() + ", link " + link + " is refused");
+                    + record.claim().tag() + ", link " + record.session() + "; the \"synced\" message for claim "
+                    + claim.tag() + ", link " + link + " is refused");
         }
         if (record.sync() == Sync.INCONSISTENT) {
             if (!side.connected()) {
@@ -218,7 +219,8 @@ final class Secondary {
             }
         } catch (IOException e) {
             throw new HostException(
-                    "cannot set the TCP timeout for the mirror of " + side.name + " (requires root): " + e.getMessage(), e);
+                    "cannot set the TCP timeout for the mirror of " + side.name + " (requires root): " + e.getMessage(),
+                    e);
         }
     }
 

@@ -242,8 +242,9 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
         if (lacking.isEmpty()) {
             reservations.take(device, key, own, call);
         } else if (guarded) {
-            throw new HostException(
-                    device + " can no longer block writes from the previously active appliance, which may still be running: " + lacking.get() + "; to see what a failover now requires, run: sfo check");
+            throw new HostException(device
+                    + " can no longer block writes from the previously active appliance, which may still be running: "
+                    + lacking.get() + "; to see what a failover now requires, run: sfo check");
         }
     }
 
@@ -257,7 +258,9 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
                 }
             }
         } catch (HostException e) {
-            call.progress().accept(device + " stays reserved until the next claim takes over the reservation: " + e.getMessage());
+            call.progress()
+                    .accept(device + " stays reserved until the next claim takes over the reservation: "
+                            + e.getMessage());
         }
     }
 
@@ -375,8 +378,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
             }
             return taken.isPresent()
                     ? record.state(record.role(), Sync.FAILED, 0, taken.get())
-                    : record.state(
-                            record.role(), record.sync(), 0, "not mirrored: one disk shared by all members");
+                    : record.state(record.role(), record.sync(), 0, "not mirrored: one disk shared by all members");
         }
     }
 

@@ -255,7 +255,10 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
                             .map(MirrorRecord::volume)
                             .flatMap(Volume::common)
                             .equals(volume.common())) {
-                throw new HostException(volume.common().orElse("") + " is already used by volume " + other + ", possibly left over from a creation that another appliance refused; expected an unused location. If " + other + " is not in the volume list (sfo cdp show), run: rm " + data.resolve(other + ".json"));
+                throw new HostException(volume.common().orElse("") + " is already used by volume " + other
+                        + ", possibly left over from a creation that another appliance refused; expected an unused location. If "
+                        + other + " is not in the volume list (sfo cdp show), run: rm "
+                        + data.resolve(other + ".json"));
             }
         }
     }
@@ -269,7 +272,8 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
                 FileSystems.folders(here.path());
             }
         } catch (IOException e) {
-            throw new HostException("cannot create the directories of volume " + volume.name() + ": " + e.getMessage(), e);
+            throw new HostException(
+                    "cannot create the directories of volume " + volume.name() + ": " + e.getMessage(), e);
         }
     }
 
@@ -298,7 +302,8 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
             MirrorRecord record = side.file.need();
             if (SnapshotSide.isPrimary(record)) {
                 throw new HostException("volume " + volume.name() + " is primary on this appliance under claim "
-                        + record.claim().tag() + " and cannot receive snapshots from another primary; release it first");
+                        + record.claim().tag()
+                        + " and cannot receive snapshots from another primary; release it first");
             }
             Claims.refuseStale(record, claim);
             if (side.receiver != null && record.claim().equals(claim)) {
@@ -386,7 +391,8 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
             MirrorRecord record = side.file.need();
             Claims.refuseStale(record, claim);
             if (!SnapshotSide.isPrimary(record)) {
-                throw new HostException("volume " + volume.name() + " is not primary on this appliance, so it cannot be replicated from here");
+                throw new HostException("volume " + volume.name()
+                        + " is not primary on this appliance, so it cannot be replicated from here");
             }
             before = side.sender;
             if (before != null && before.target.equals(target)) {

@@ -90,7 +90,9 @@ final class SnapshotPrimary implements Adapter<PrimaryVolume> {
                 record.prior().filter(was -> was.role() == Role.SECONDARY).isPresent();
         if (!undone && !volume.exists(call)) {
             String missing = volume.look(call).missing();
-            throw new HostException("volume " + record.volume().name() + " is primary on this appliance, but its data is missing: " + (missing.isEmpty() ? "cannot find " + volume.path() : missing));
+            throw new HostException(
+                    "volume " + record.volume().name() + " is primary on this appliance, but its data is missing: "
+                            + (missing.isEmpty() ? "cannot find " + volume.path() : missing));
         }
         volume.open(call);
     }
@@ -107,7 +109,8 @@ final class SnapshotPrimary implements Adapter<PrimaryVolume> {
                 volume.prepare(call); // which says what is there
             }
         } else if (!volume.exists(call) && volume.last(call).isEmpty()) {
-            throw new HostException("volume " + record.volume().name() + " has no snapshot on this appliance to start from");
+            throw new HostException(
+                    "volume " + record.volume().name() + " has no snapshot on this appliance to start from");
         }
         volume.open(call);
     }

@@ -53,8 +53,8 @@ final class SnapshotReceiver implements AutoCloseable {
             listening = new ServerSocket(target.port(), 0, InetAddress.getByName(target.host()));
         } catch (IOException e) {
             throw new HostException(
-                    "cannot listen for snapshots of volume " + target.volume() + " on " + target.host() + ":" + target.port()
-                            + ": " + e.getMessage() + "; see: ss -ltnp sport = :" + target.port(),
+                    "cannot listen for snapshots of volume " + target.volume() + " on " + target.host() + ":"
+                            + target.port() + ": " + e.getMessage() + "; see: ss -ltnp sport = :" + target.port(),
                     e);
         }
         thread = new Thread(this::run, "snapshots to " + target.export());

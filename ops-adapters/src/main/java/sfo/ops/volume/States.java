@@ -38,7 +38,9 @@ final class States {
             return ended.state(Role.IDLE, ended.sync(), 0, "was primary (" + how + ") when it stopped");
         }
         if (!core || !front || !trouble.isEmpty()) {
-            String down = !core ? "the volume's core daemon is not running" : "the volume's NBD device or FUSE export is not running";
+            String down = !core
+                    ? "the volume's core daemon is not running"
+                    : "the volume's NBD device or FUSE export is not running";
             return record.state(
                     Role.PRIMARY,
                     Sync.FAILED,

@@ -66,7 +66,9 @@ final class Subvolume extends Replicated {
     @Override
     void prepare(Call call) throws HostException {
         if (Files.exists(path)) {
-            throw new HostException(path + " already exists; expected a name that is unused on every member except the active appliance; if it is no longer needed, run: btrfs subvolume delete " + path);
+            throw new HostException(path
+                    + " already exists; expected a name that is unused on every member except the active appliance; if it is no longer needed, run: btrfs subvolume delete "
+                    + path);
         }
         makeFolder(call);
         identity.write(SubvolumeIdentity.NONE);
@@ -79,17 +81,18 @@ final class Subvolume extends Replicated {
         }
         try {
             if (!ROOT.equals(Files.getAttribute(path, "unix:ino")) || !Files.isWritable(path)) {
-                throw new HostException(
-                        path + " already exists; expected a writable subvolume or an unused name; see: btrfs subvolume list " + path.getParent());
+                throw new HostException(path
+                        + " already exists; expected a writable subvolume or an unused name; see: btrfs subvolume list "
+                        + path.getParent());
             }
             List<String> inside = btrfs(call, "subvolume", "list", "-o", path.toString())
                     .lines()
                     .map(line -> line.replaceFirst(".* path ", ""))
                     .toList();
             if (!inside.isEmpty()) {
-                throw new HostException(
-                        path + " contains nested subvolumes, which its snapshots would omit: " + String.join(", ", inside)
-                                + "; expected none; make each a separate volume or replace it with a directory");
+                throw new HostException(path + " contains nested subvolumes, which its snapshots would omit: "
+                        + String.join(", ", inside)
+                        + "; expected none; make each a separate volume or replace it with a directory");
             }
             makeFolder(call);
             Files.createDirectories(path.resolve(".sfo"));
@@ -113,15 +116,15 @@ final class Subvolume extends Replicated {
             if (pool == null
                     || !Files.isDirectory(pool)
                     || !Files.getFileStore(pool).type().equals("btrfs")) {
-                throw new HostException(
-                        pool + " is not a directory on a btrfs file system; expected such a directory on every member, mounted at boot; see: "
-                                + "findmnt -t btrfs");
+                throw new HostException(pool
+                        + " is not a directory on a btrfs file system; expected such a directory on every member, mounted at boot; see: "
+                        + "findmnt -t btrfs");
             }
             Files.createDirectories(folder);
             if (!names(call).isEmpty()) {
-                throw new HostException(
-                        folder + " has snapshots of an earlier volume with the same name; if they are no longer needed, run:"
-                                + " btrfs subvolume delete " + folder + "/*");
+                throw new HostException(folder
+                        + " has snapshots of an earlier volume with the same name; if they are no longer needed, run:"
+                        + " btrfs subvolume delete " + folder + "/*");
             }
         } catch (IOException e) {
             throw new HostException("cannot create " + folder + ": " + e.getMessage(), e);
@@ -229,7 +232,8 @@ final class Subvolume extends Replicated {
             btrfs(call, "subvolume", "create", path.toString());
         }
         if (!exists(call)) {
-            throw new HostException("btrfs succeeded, but did not create " + path + "; see: btrfs subvolume list " + folder);
+            throw new HostException(
+                    "btrfs succeeded, but did not create " + path + "; see: btrfs subvolume list " + folder);
         }
         recordIdentity(call);
     }

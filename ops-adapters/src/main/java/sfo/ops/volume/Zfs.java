@@ -182,7 +182,8 @@ final class Zfs {
         Path only = alone(disk, name, call);
         Exec.Output output = importPool(false, only, guid, name, altRoot, call);
         if (!output.ok() && isForeign(output.err())) {
-            call.progress().accept("pool " + name + " was not exported by the host that last used it; imported with -f");
+            call.progress()
+                    .accept("pool " + name + " was not exported by the host that last used it; imported with -f");
             output = importPool(true, only, guid, name, altRoot, call);
         }
         if (!output.ok()) {
@@ -239,12 +240,13 @@ final class Zfs {
     private static String refusal(String name, String words) {
         String said = "cannot import pool " + name + ": " + words.strip().replaceAll("\\s+", " ");
         if (words.contains("hostid is not set")) {
-            return said
-                    + "; the pool has multihost=on, but this host has no host ID; run zgenhostid, then try again";
+            return said + "; the pool has multihost=on, but this host has no host ID; run zgenhostid, then try again";
         }
         if (words.contains("pool is imported on")) {
-            return said + "; the pool has multihost=on and ZFS considers the host that last used it alive, which -f does not override. The mirror has already disconnected that host. Try again in a minute. If the error persists and your zhack supports it, run: zhack mmp reclaim " + name
-                    + "; afterwards, because the claim gives the same protection, run: zpool set multihost=off " + name;
+            return said
+                    + "; the pool has multihost=on and ZFS considers the host that last used it alive, which -f does not override. The mirror has already disconnected that host. Try again in a minute. If the error persists and your zhack supports it, run: zhack mmp reclaim "
+                    + name + "; afterwards, because the claim gives the same protection, run: zpool set multihost=off "
+                    + name;
         }
         return said;
     }

@@ -85,7 +85,8 @@ final class ZfsDataset extends Replicated {
             }
             return Seen.nothing(
                     zfs.isThere(pool(), call)
-                            ? "dataset " + dataset + " no longer exists; to list the pool's datasets, run: zfs list -r " + pool()
+                            ? "dataset " + dataset + " no longer exists; to list the pool's datasets, run: zfs list -r "
+                                    + pool()
                             : "the volume's pool is not imported; run: zpool import " + pool());
         } catch (HostException e) {
             if (call.left().isZero()) {
@@ -98,7 +99,9 @@ final class ZfsDataset extends Replicated {
     @Override
     void prepare(Call call) throws HostException {
         if (!zfs.isThere(parent(), call)) {
-            throw new HostException("parent dataset " + parent() + " of " + dataset + " does not exist; expected it on every member, in a pool that is imported at boot; see: zpool import, zfs list");
+            throw new HostException(
+                    "parent dataset " + parent() + " of " + dataset
+                            + " does not exist; expected it on every member, in a pool that is imported at boot; see: zpool import, zfs list");
         }
         for (String[] version : zfs.table(1, call, "zpool", "list", "-H", "-o", "version", pool())) {
             if (version[0].matches("\\d+") && Integer.parseInt(version[0]) < VERSION) {
@@ -117,7 +120,8 @@ final class ZfsDataset extends Replicated {
         if (zfs.isThere(dataset, call)) {
             String whose = isTaken(call) ? "" : ", left by an earlier volume with the same name";
             throw new HostException("dataset " + dataset + " already exists" + whose
-                    + "; expected a name that is unused on every member; if the dataset is no longer needed, run: zfs destroy -r " + dataset);
+                    + "; expected a name that is unused on every member; if the dataset is no longer needed, run: zfs destroy -r "
+                    + dataset);
         }
         List<String> words = new ArrayList<>(List.of("zfs", "create"));
         Map<String, String> properties = new TreeMap<>(new ZfsFeatures(zfs).aclProperties(parent(), call));
@@ -332,7 +336,9 @@ final class ZfsDataset extends Replicated {
         }
         List<String> within = children(call);
         if (!within.isEmpty()) {
-            throw new HostException("dataset " + dataset + " contains child datasets, which are never deleted automatically: " + String.join(", ", within) + "; move them with zfs rename or remove them with zfs destroy first");
+            throw new HostException("dataset " + dataset
+                    + " contains child datasets, which are never deleted automatically: " + String.join(", ", within)
+                    + "; move them with zfs rename or remove them with zfs destroy first");
         }
         unmount(call);
         for (Optional<String> clone = clone(call); clone.isPresent(); clone = clone(call)) {
@@ -474,7 +480,8 @@ final class ZfsDataset extends Replicated {
     void receive(String name, Source stream, Call call) throws IOException, HostException {
         if (exists(call)) {
             throw new HostException(
-                    "dataset " + dataset + " contains local writes that a snapshot from the peer would overwrite; expected a replica; run: sfo cdp show");
+                    "dataset " + dataset
+                            + " contains local writes that a snapshot from the peer would overwrite; expected a replica; run: sfo cdp show");
         }
         Optional<String> last = last(call);
         List<String> words = new ArrayList<>(List.of("zfs", "receive", "-u"));
@@ -493,7 +500,8 @@ final class ZfsDataset extends Replicated {
             boolean changed = last.isPresent() && CHANGED.matcher(said).find();
             throw changed
                     ? new HostException(
-                            "replica " + dataset + " was modified and cannot receive snapshots until it is rolled back; run: zfs rollback -r "
+                            "replica " + dataset
+                                    + " was modified and cannot receive snapshots until it is rolled back; run: zfs rollback -r "
                                     + at(last.get()) + " (" + said + ")",
                             e)
                     : e;

@@ -100,7 +100,7 @@ class BtrfsServicesTest {
         AutoService scrub = Services.let(host.adapter(), Services.of(Kind.SCRUB));
         Files.writeString(mount.resolve("f"), RECORD.repeat(2000));
         exec.need(call(), "btrfs", "filesystem", "sync", mount.toString());
-        assertThat(host.scrub(GROUP, scrub, call())).endsWith("bytes read, no error");
+        assertThat(host.scrub(GROUP, scrub, call())).endsWith("bytes read, no errors");
         damage();
         assertThatThrownBy(() -> host.scrub(GROUP, scrub, call()))
                 .isInstanceOf(HostException.class)

@@ -186,8 +186,7 @@ class CopyingTest {
         Files.createSymbolicLink(there, tank.resolve("luns"));
         assertThatThrownBy(() -> host.check(GROUP, sync, call())).hasMessageContaining("outside the volume");
         AutoService missing = let(Kind.SYNC, "missing", false, Selection.NONE);
-        assertThatThrownBy(() -> host.check(GROUP, missing, call()))
-                .hasMessageContaining("does not exist");
+        assertThatThrownBy(() -> host.check(GROUP, missing, call())).hasMessageContaining("does not exist");
         Files.createSymbolicLink(tank.resolve("out"), dir);
         AutoService out = let(Kind.SYNC, "out", false, Selection.NONE);
         assertThatThrownBy(() -> host.check(GROUP, out, call())).hasMessageContaining("resolves to a location outside");

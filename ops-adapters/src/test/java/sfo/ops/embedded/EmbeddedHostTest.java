@@ -249,7 +249,7 @@ class EmbeddedHostTest {
         pair.fault("b", "group-host", "hang-ms 60000");
         assertThatThrownBy(() -> Pair.adapter(pair.b, resource)
                         .apply(resource, sfo.ops.api.Call.within(java.time.Duration.ofMillis(30))))
-                .hasMessageContaining("time ran out");
+                .hasMessageContaining("timed out");
         pair.fault("b", "group-host", "explode");
         assertThatThrownBy(() -> Pair.apply(pair.b, resource)).hasMessageContaining("expected [apply|revert]");
     }

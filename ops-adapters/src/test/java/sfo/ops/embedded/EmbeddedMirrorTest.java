@@ -88,7 +88,8 @@ class EmbeddedMirrorTest {
         Claim next = new Claim(2, "a", "again");
         Pair.apply(pair.a, new Resource.PrimaryVolume(GROUP, blocking, "a", next));
         pair.world.cutLink("a", "b");
-        assertThatThrownBy(() -> pair.handle().write(0, Pair.bytes("alone"))).hasMessageContaining("is blocking writes on a");
+        assertThatThrownBy(() -> pair.handle().write(0, Pair.bytes("alone")))
+                .hasMessageContaining("is blocking writes on a");
         assertThat(Pair.sync(pair.a)).isEqualTo(Sync.BLOCKED);
         assertThat(Files.readString(file("a"))).isEqualTo("first");
     }
@@ -173,8 +174,7 @@ class EmbeddedMirrorTest {
         assertThatThrownBy(() -> Pair.connect(pair.a, pair.b, A1, stale)).hasMessageContaining("has no export");
         Pair.revert(pair.b, primary("b", B2), Facts.of("role", "idle"));
         Target target = pair.b.mirror().openTarget(GROUP, volume(), A3, false, call());
-        assertThatThrownBy(() -> Pair.connect(pair.a, pair.b, A1, target))
-                .hasMessageContaining("a newer claim exists");
+        assertThatThrownBy(() -> Pair.connect(pair.a, pair.b, A1, target)).hasMessageContaining("a newer claim exists");
     }
 
     @Test

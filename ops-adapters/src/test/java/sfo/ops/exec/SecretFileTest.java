@@ -17,6 +17,7 @@ class SecretFileTest {
     void whatWouldBeReadForEverIsRefused(String making, @TempDir Path folder) throws Exception {
         Path file = folder.resolve("secret");
         new Exec().need(Call.within(Duration.ofSeconds(20)), "sh", "-c", "umask 077; " + making + " " + file);
-        assertThatThrownBy(() -> SecretFile.lines(file)).hasMessage(file + ": expected a regular file of at most 64 KiB");
+        assertThatThrownBy(() -> SecretFile.lines(file))
+                .hasMessage(file + ": expected a regular file of at most 64 KiB");
     }
 }

@@ -63,7 +63,8 @@ class FenceAgentsTest {
 
         assertThat(agents.ask("a")).isEqualTo(new Finding(false, "Status: ON"));
         assertThat(power).as("who asks switches nothing").hasContent("on");
-        assertThat(agents.switchOff("a")).isEqualTo(new Finding(true, "Success: Powered OFF; status check: Status: OFF"));
+        assertThat(agents.switchOff("a"))
+                .isEqualTo(new Finding(true, "Success: Powered OFF; status check: Status: OFF"));
         assertThat(power).hasContent("off");
         assertThat(agents.switchOff("a").off()).as("once more").isTrue();
         assertThat(agents.plugins()).singleElement().satisfies(plugin -> {
@@ -116,7 +117,8 @@ class FenceAgentsTest {
             FenceAgents agents = agents("fence_ipmilan", options, LONG);
             assertThat(agents.ask("a").off()).isFalse();
             assertThat(victim.isAlive()).isTrue();
-            assertThat(agents.switchOff("a")).isEqualTo(new Finding(true, "Success: Powered OFF; status check: Status: OFF"));
+            assertThat(agents.switchOff("a"))
+                    .isEqualTo(new Finding(true, "Success: Powered OFF; status check: Status: OFF"));
             assertThat(victim.isAlive()).isFalse();
         } finally {
             controller.destroyForcibly();
@@ -169,7 +171,8 @@ class FenceAgentsTest {
     void whatSaysThatItSwitchedOffAndIsFoundOnIsOn() throws Exception {
         FenceAgents agents = script(
                 LONG, "case \"$told\" in *action=off*) echo 'Success: Powered OFF' ;; *) echo 'Status: ON' ;; esac");
-        assertThat(agents.switchOff("a")).isEqualTo(new Finding(false, "Success: Powered OFF; status check: Status: ON"));
+        assertThat(agents.switchOff("a"))
+                .isEqualTo(new Finding(false, "Success: Powered OFF; status check: Status: ON"));
     }
 
     @Test
@@ -190,7 +193,8 @@ class FenceAgentsTest {
         FenceAgents agents = script(LONG, "echo 'Status: OFF'; exit 2");
         Path secrets = folder.resolve("secrets");
         Files.setPosixFilePermissions(secrets, PosixFilePermissions.fromString("rw-r-----"));
-        assertThatThrownBy(() -> agents.ask("a")).hasMessage(secrets + " is accessible to other users; run: chmod 600 " + secrets);
+        assertThatThrownBy(() -> agents.ask("a"))
+                .hasMessage(secrets + " is accessible to other users; run: chmod 600 " + secrets);
 
         Files.writeString(secrets, "ok=1\nhunter2\n");
         Files.setPosixFilePermissions(secrets, PosixFilePermissions.fromString("rw-------"));

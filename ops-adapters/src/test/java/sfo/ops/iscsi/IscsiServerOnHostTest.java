@@ -187,11 +187,11 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
         IscsiTarget wrong = new IscsiTarget("vm", vm.iqn(), 1, List.of(bigger, another), List.of(), List.of());
         AnsweringTargetsAdapter asking = asking();
         assertThat(refused(() -> asking.apply(question(vm, ghost), call())))
-                .hasMessageContaining("ghost (no answer: it has no such target, or not for this initiator)")
+                .hasMessageContaining("ghost (no answer: the target does not exist or is hidden from this initiator)")
                 .hasMessageNotContaining("vm");
         assertThat(refused(() -> asking.apply(question(wrong), call())))
                 .hasMessageContaining("vm LUN 1 (it has 16777216 bytes, expected 33554432)")
-                .hasMessageContaining("vm LUN 2 (its serial is 5e71a11x2, expected another0)");
+                .hasMessageContaining("vm LUN 2 (the serial number is 5e71a11x2, expected another0)");
         assertThat(asking.holds(question(ghost), asking.inspect(question(ghost), call())))
                 .isFalse();
     }

@@ -18,7 +18,7 @@ class IscsiTest {
 
     @ParameterizedTest
     @CsvSource({
-        "3f80000000000000, a login is answered by a message 0x3f",
+        "3f80000000000000, unexpected login response: opcode 0x3f",
         "2387000000ffffff, a message of 16777215 bytes",
         "230400000000, EOFException",
     })
@@ -28,9 +28,9 @@ class IscsiTest {
 
     @ParameterizedTest
     @CsvSource({
-        "0202, this initiator may not come",
-        "0203, 'it has no such target, or not for this initiator'",
-        "0201, it wants authentication",
+        "0202, the initiator is not authorized",
+        "0203, 'the target does not exist or is hidden from this initiator'",
+        "0201, the target requires authentication",
         "0302, login status 0x0302"
     })
     void aRefusalIsSaid(String status, String words) throws IOException {

@@ -196,7 +196,8 @@ class KernelIscsiServerTest extends CommandsContract<IscsiServer> {
         Path own = Files.createDirectories(TARGETS.resolve(vm.iqn()).resolve(part));
         assertThat(adapter().taken(lab.group, List.of(vm), call())).hasSize(1);
         assertThatThrownBy(() -> adapter().apply(server(vm), call()))
-                .hasMessageContaining(vm.iqn() + " already exists in this host's own iSCSI configuration; targetcli /iscsi delete");
+                .hasMessageContaining(
+                        vm.iqn() + " already exists in this host's own iSCSI configuration; targetcli /iscsi delete");
         adapter().revert(server(vm), Facts.NOTHING, call());
         assertThat(own).exists();
 

@@ -278,7 +278,8 @@ class FailoverInterfaceTest {
     void whatComesFirstIsNamed() {
         assertThatThrownBy(() -> apply(closed(Lan.usual())))
                 .hasMessageContaining("namespace " + HOST + " does not exist");
-        assertThatThrownBy(() -> apply(open(Lan.usual()))).hasMessageContaining("namespace " + HOST + " does not exist");
+        assertThatThrownBy(() -> apply(open(Lan.usual())))
+                .hasMessageContaining("namespace " + HOST + " does not exist");
         FailoverInterface wrong =
                 Lan.definition("fo0", new Nic("eth9", Nic.Use.SHARED), Lan.given(Lan.MAC), List.of(), Lan.V4 + "/24");
         assertThatThrownBy(() -> {

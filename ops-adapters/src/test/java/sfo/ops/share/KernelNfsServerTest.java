@@ -147,6 +147,7 @@ class KernelNfsServerTest extends CommandsContract<NfsServer> {
         Share share = new Share(
                 "one", Share.Protocol.NFS, "tank", "one", false, false, List.of(), 1, Map.of("MaxRead", "65536"));
         assertThatThrownBy(() -> adapter().apply(server(share), call()))
-                .hasMessageContaining("share one, MaxRead = '65536': the kernel NFS server does not support this option");
+                .hasMessageContaining(
+                        "share one, MaxRead = '65536': the kernel NFS server does not support this option");
     }
 }

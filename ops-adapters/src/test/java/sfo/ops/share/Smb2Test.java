@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class Smb2Test {
     @ParameterizedTest
     @CsvSource({
-        "00000040ffffffff, a reply that is no SMB 2",
+        "00000040ffffffff, the reply is not SMB 2",
         "0000000411223344, a reply of 4 bytes",
         "7fffffff, a reply of 2147483647 bytes",
     })

@@ -160,7 +160,10 @@ class StartedAtBootTest {
     void aScanAtBootWouldFindAPoolOnADiskPastItsMirror() throws Exception {
         enable("zfs-import-scan.service");
         assertThat(ofPool("/var/lib/sfo/tank.img")).isEmpty();
-        assertThat(ofPool("/dev/sdb")).singleElement().asString().contains("pool g1.tank on /dev/sdb, which bypasses replication");
+        assertThat(ofPool("/dev/sdb"))
+                .singleElement()
+                .asString()
+                .contains("pool g1.tank on /dev/sdb, which bypasses replication");
         cache("etc/zfs/zpool.cache", "rpool"); // then it is not run
         assertThat(ofPool("/dev/sdb")).isEmpty();
     }

@@ -10,11 +10,18 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class DrbdPeerTest {
     @ParameterizedTest
-    @CsvSource({"nas2, nas2", "NAS2, nas2", "nas2, NAS2.example.com", "nas2.example.com, nas2", "nas2.example.com, nas2.example.com"})
+    @CsvSource({
+        "nas2, nas2",
+        "NAS2, nas2",
+        "nas2, NAS2.example.com",
+        "nas2.example.com, nas2",
+        "nas2.example.com, nas2.example.com"
+    })
     void aPeerMatchesAnApplianceWhateverTheCaseOrDomainSuffix(String appliance, String host) {
         DrbdPeer peer = new DrbdPeer(host, false, Map.of());
         DrbdPeer other = new DrbdPeer("nas20.example.com", false, Map.of());
 
-        assertThat(DrbdPeer.replicas(List.of(other, peer), Set.of("nas1", appliance))).containsExactly(peer);
+        assertThat(DrbdPeer.replicas(List.of(other, peer), Set.of("nas1", appliance)))
+                .containsExactly(peer);
     }
 }

@@ -80,13 +80,12 @@ class DrbdStatesTest {
         assertThat(unfit(PRIMARY, false, false))
                 .hasValueSatisfying(why -> assertThat(why).contains("is already primary", "drbdadm secondary r0"));
         assertThat(unfit(SPLIT, false, true))
-                .hasValueSatisfying(why -> assertThat(why)
-                        .contains(
-                                "has local writes", "drbdadm adjust r0", "--discard-my-data r0"));
+                .hasValueSatisfying(why ->
+                        assertThat(why).contains("has local writes", "drbdadm adjust r0", "--discard-my-data r0"));
         String made = said("Secondary", "Connected role:Secondary", "Inconsistent", "Established", "Inconsistent", 0);
         assertThat(unfit(made, true, false))
-                .hasValueSatisfying(
-                        why -> assertThat(why).contains("Inconsistent on both appliances", "drbdadm primary --force r0"));
+                .hasValueSatisfying(why ->
+                        assertThat(why).contains("Inconsistent on both appliances", "drbdadm primary --force r0"));
     }
 
     @Test

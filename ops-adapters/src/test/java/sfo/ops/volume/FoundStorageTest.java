@@ -92,7 +92,12 @@ class FoundStorageTest {
                                 "",
                                 "Secondary, UpToDate, StandAlone",
                                 "the resource has several volumes; expected exactly one"),
-                        new FoundView("drbd:web-4", 0, "", "down", "the resource is down, so its size is unknown; run: drbdadm up web-4"),
+                        new FoundView(
+                                "drbd:web-4",
+                                0,
+                                "",
+                                "down",
+                                "the resource is down, so its size is unknown; run: drbdadm up web-4"),
                         new FoundView(
                                 "drbd:web-5",
                                 1 << 20,
@@ -110,7 +115,7 @@ class FoundStorageTest {
                 found("'drbdadm sh-resources') sleep 1000 ;;\n" + POOLS, Call.within(Duration.ofSeconds(3)));
         // which of them says so depends on how long the machine takes to end it
         assertThat(of("drbd:", found).trouble())
-                .containsPattern("time ran out while running .*drbdadm sh-resources|timed out.* grep drbd");
+                .containsPattern("timed out while running .*drbdadm sh-resources|timed out.* grep drbd");
         assertThat(of("zpool:", found).found()).hasSize(1);
     }
 

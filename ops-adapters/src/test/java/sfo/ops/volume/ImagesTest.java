@@ -215,8 +215,7 @@ class ImagesTest {
         String point = rig.a.point().toString();
         exec.need(call(), "fsfreeze", "--freeze", point);
         try {
-            assertThatThrownBy(() -> snapshots().take("one", call()))
-                    .hasMessageContaining("fsfreeze --unfreeze");
+            assertThatThrownBy(() -> snapshots().take("one", call())).hasMessageContaining("fsfreeze --unfreeze");
         } finally {
             exec.need(call(), "fsfreeze", "--unfreeze", point); // refused where it is not frozen
         }

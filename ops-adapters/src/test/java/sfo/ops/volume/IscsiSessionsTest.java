@@ -111,6 +111,6 @@ class IscsiSessionsTest {
                 .hasMessageContaining("exited with 24: initiator reported error");
         IscsiSessions hung = answering("sleep 1000");
         assertThatThrownBy(() -> hung.begin(first, Call.within(Duration.ofMillis(300))))
-                .hasMessageContaining("time ran out");
+                .hasMessageContaining("timed out");
     }
 }

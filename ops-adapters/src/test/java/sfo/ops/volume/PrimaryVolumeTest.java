@@ -118,7 +118,8 @@ class PrimaryVolumeTest extends CommandsContract<PrimaryVolume> {
     @Test
     void whatWasDestroyedLeavesNothing() throws Exception {
         rig.b.promote(volume, claim(2, "b"));
-        assertThatThrownBy(() -> rig.b.mirror.destroy(GROUP, volume, call())).hasMessageContaining("is primary on this appliance");
+        assertThatThrownBy(() -> rig.b.mirror.destroy(GROUP, volume, call()))
+                .hasMessageContaining("is primary on this appliance");
         rig.b.demote(volume, claim(2, "b"));
         rig.b.mirror.destroy(GROUP, volume, call());
         rig.b.mirror.destroy(GROUP, volume, call());

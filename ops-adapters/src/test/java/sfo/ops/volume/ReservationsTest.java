@@ -304,7 +304,8 @@ class ReservationsTest {
         Files.writeString(folder.resolve("disk/key-x"), "0x123abc");
         Files.writeString(folder.resolve("disk/holder"), "x");
         assertThat(b.state(GROUP, volume, call()).detail()).contains("key 0x123abc", "--clear --param-rk=1 " + device);
-        assertThatThrownBy(() -> b.apply(under(claim(2, "b")), call())).hasMessageContaining("does not belong to this volume");
+        assertThatThrownBy(() -> b.apply(under(claim(2, "b")), call()))
+                .hasMessageContaining("does not belong to this volume");
         assertThat(folder.resolve("disk/key-b")).doesNotExist();
         assertThat(reserved()).isEqualTo("x");
     }
@@ -344,7 +345,7 @@ class ReservationsTest {
         assertThat(folder.resolve("disk/asked")).content().doesNotContain("--out");
         Reservations hung = answering("a", "sleep 1000");
         assertThatThrownBy(() -> hung.lacking(device, Call.within(Duration.ofMillis(300))))
-                .hasMessageContaining("time ran out");
+                .hasMessageContaining("timed out");
         assertThatThrownBy(
                         () -> answering("a", "echo 'medium error' >&2; exit 3").lacking(device, call()))
                 .hasMessageContaining("exited with 3: medium error");

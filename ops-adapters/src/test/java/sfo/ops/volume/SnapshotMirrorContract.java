@@ -564,7 +564,8 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
 
     @Test
     void itIsRemovedWithItsSnapshotsAndNothingElse() throws Exception {
-        assertThatThrownBy(() -> a.mirror.destroy(GROUP, a.volume, call())).hasMessageContaining("is primary on this appliance");
+        assertThatThrownBy(() -> a.mirror.destroy(GROUP, a.volume, call()))
+                .hasMessageContaining("is primary on this appliance");
         a.pool.fill(10);
         a.release(FIRST);
         List<String> others = a.pool.others();

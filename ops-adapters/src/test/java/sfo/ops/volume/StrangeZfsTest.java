@@ -89,11 +89,11 @@ class StrangeZfsTest {
     void oneThatHangsIsEnded() throws Exception {
         PoolImport hung = answering("'zpool list'*) sleep 1000 ;;\n");
         assertThatThrownBy(() -> hung.apply(resource, Call.within(Duration.ofMillis(300))))
-                .hasMessageContaining("time ran out while running")
+                .hasMessageContaining("timed out while running")
                 .hasMessageContaining("zpool list");
         assertThatThrownBy(() -> hung.revert(
                         resource, Facts.of("mounted", "no", "folder", "/"), Call.within(Duration.ofMillis(300))))
-                .hasMessageContaining("time ran out");
+                .hasMessageContaining("timed out");
     }
 
     @Test

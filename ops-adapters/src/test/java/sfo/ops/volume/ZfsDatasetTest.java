@@ -356,7 +356,7 @@ class ZfsDatasetTest {
         MirrorState slow = side.state(home, Duration.ZERO, Call.within(Duration.ofMillis(300)));
         daemon.pause(false);
         assertThat(slow.sync()).isEqualTo(Sync.LOST);
-        assertThat(slow.detail()).contains("cannot inspect the volume", "time ran out");
+        assertThat(slow.detail()).contains("cannot inspect the volume", "timed out");
         assertThat(side.state(home, Duration.ZERO, call()).detail()).isEmpty();
         daemon.kill();
         MirrorState gone = side.state(home, Duration.ZERO, call());

@@ -178,8 +178,9 @@ public final class Client {
             taken = true;
             if (frame == null) {
                 detach = null;
-                complain("the agent closed the connection before the command finished. An operation in progress continues"
-                        + " or is rolled back when the agent restarts. To see the outcome, run: sfo history, then: sfo status");
+                complain(
+                        "the agent closed the connection before the command finished. An operation in progress continues"
+                                + " or is rolled back when the agent restarts. To see the outcome, run: sfo history, then: sfo status");
                 return ExitCode.NO_AGENT.code();
             }
             if (frame.has(Frame.EXIT)) {

@@ -112,7 +112,10 @@ public record AutoService(
         if (kind == Kind.SYNC || kind == Kind.TIER) {
             streams = Destination.parse(destination).isStream();
         } else if (!destination.isEmpty() || !path.isEmpty()) {
-            throw new Invalid("destination or path", destination + path, "no value; only --sync and --tier services have a destination or path");
+            throw new Invalid(
+                    "destination or path",
+                    destination + path,
+                    "no value; only --sync and --tier services have a destination or path");
         }
         if (deletes && kind != Kind.SYNC) {
             throw new Invalid("kind", kind, "SYNC, because --delete applies only to --sync services");

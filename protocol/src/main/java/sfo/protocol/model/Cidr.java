@@ -25,7 +25,10 @@ public record Cidr(InetAddress address, int prefix) {
     public static Cidr parse(String text) {
         int slash = text.indexOf('/');
         if (slash < 0) {
-            throw new Invalid("address", text, "an address with a prefix length or netmask, such as 10.77.0.100/24, 10.77.0.100/255.255.255.0 or fd77::100/64");
+            throw new Invalid(
+                    "address",
+                    text,
+                    "an address with a prefix length or netmask, such as 10.77.0.100/24, 10.77.0.100/255.255.255.0 or fd77::100/64");
         }
         InetAddress address = literal("address", text.substring(0, slash));
         int bits = address.getAddress().length * 8;
@@ -87,7 +90,8 @@ public record Cidr(InetAddress address, int prefix) {
             for (int bit = 7; bit >= 0; bit--) {
                 boolean one = (octet >> bit & 1) == 1;
                 if (one && ended) {
-                    throw new Invalid("mask", mask, "a contiguous netmask (ones followed by zeros), such as 255.255.255.0");
+                    throw new Invalid(
+                            "mask", mask, "a contiguous netmask (ones followed by zeros), such as 255.255.255.0");
                 }
                 ended |= !one;
                 bits += one ? 1 : 0;

@@ -20,10 +20,13 @@ public record Domain(String realm, String workgroup, List<String> nameServers) {
         }
         if (!workgroup.matches("[A-Za-z0-9][A-Za-z0-9_-]{0,14}")) {
             throw new Invalid(
-                    "workgroup", workgroup, "the domain's NetBIOS name, at most 15 letters and digits; set it with --workgroup");
+                    "workgroup",
+                    workgroup,
+                    "the domain's NetBIOS name, at most 15 letters and digits; set it with --workgroup");
         }
         if (nameServers.isEmpty() || nameServers.size() > 3) {
-            throw new Invalid("name servers", String.join(", ", nameServers), "one to three addresses; set them with --dns");
+            throw new Invalid(
+                    "name servers", String.join(", ", nameServers), "one to three addresses; set them with --dns");
         }
         nameServers.forEach(address -> Cidr.literal("name server", address));
         realm = realm.toUpperCase(Locale.ROOT);

@@ -20,7 +20,9 @@ public final class Names {
     public static String name(String what, String value) {
         if (!NAME.matcher(value).matches()) {
             throw new Invalid(
-                    what, value, "1 to 32 lower-case letters, digits, '-' and '_', beginning and ending with a letter or digit");
+                    what,
+                    value,
+                    "1 to 32 lower-case letters, digits, '-' and '_', beginning and ending with a letter or digit");
         }
         return value;
     }

@@ -53,16 +53,8 @@ public enum ReasonCode {
             "`--fence` was given, but the peer has no fence device",
             "Configure one, or power the peer off manually",
             Weight.BLOCKS),
-    PEER_ALIVE(
-            Area.LIVENESS,
-            "The peer still responds",
-            "Power it off, or use `--fence`",
-            Weight.BLOCKS),
-    ALREADY_HOLDS(
-            Area.OWNERSHIP,
-            "This appliance already serves the group",
-            "No failover is needed",
-            Weight.BLOCKS),
+    PEER_ALIVE(Area.LIVENESS, "The peer still responds", "Power it off, or use `--fence`", Weight.BLOCKS),
+    ALREADY_HOLDS(Area.OWNERSHIP, "This appliance already serves the group", "No failover is needed", Weight.BLOCKS),
     HELD_ELSEWHERE(
             Area.OWNERSHIP,
             "On resume, another member serves the group or knows a higher or conflicting claim",
@@ -78,16 +70,9 @@ public enum ReasonCode {
             "On undo, the home is serving, running an operation or still joining the cluster",
             "Run `sfo status` on the home, and retry when it is a standby",
             Weight.BLOCKS),
-    HOME_SILENT(
-            Area.OWNERSHIP,
-            "On undo, the home is unreachable",
-            "Start the home and its agent",
-            Weight.BLOCKS),
+    HOME_SILENT(Area.OWNERSHIP, "On undo, the home is unreachable", "Start the home and its agent", Weight.BLOCKS),
     MEMBER_SILENT(
-            Area.OWNERSHIP,
-            "A standby sends no heartbeats",
-            "Start its agent or repair the network",
-            Weight.BLOCKS),
+            Area.OWNERSHIP, "A standby sends no heartbeats", "Start its agent or repair the network", Weight.BLOCKS),
     NO_MAJORITY(
             Area.OWNERSHIP,
             "Too few voters acknowledged a claim or a change",
@@ -103,16 +88,9 @@ public enum ReasonCode {
             "A change of members, witnesses or lease is waiting for a majority",
             "Check `sfo members`, or restore the previous values with `sfo group set`",
             Weight.WARNS),
-    WITNESS(
-            Area.OWNERSHIP,
-            "The command was run on a witness",
-            "Run it on a member",
-            Weight.BLOCKS),
+    WITNESS(Area.OWNERSHIP, "The command was run on a witness", "Run it on a member", Weight.BLOCKS),
     WITNESS_SILENT(
-            Area.OWNERSHIP,
-            "A witness sends no heartbeats",
-            "Start its agent or repair the network",
-            Weight.WARNS),
+            Area.OWNERSHIP, "A witness sends no heartbeats", "Start its agent or repair the network", Weight.WARNS),
     WRONG_APPLIANCE(
             Area.OWNERSHIP,
             "The command must run on the active appliance",
@@ -137,7 +115,8 @@ public enum ReasonCode {
             Area.STORAGE,
             "Storage that matches a pattern cannot become a volume",
             "Correct the stated cause, or narrow the pattern",
-            Weight.BLOCKS, Weight.WARNS),
+            Weight.BLOCKS,
+            Weight.WARNS),
     CHILD_NOT_REPLICATED(
             Area.STORAGE,
             "A `--btrfs` or `--zfs` volume has nested subvolumes or datasets, which its replica lacks",
@@ -252,17 +231,15 @@ public enum ReasonCode {
             Area.HOST,
             "A user or group named by a share is missing. Blocks for `force user` and `force group`",
             "Run the `useradd` or `groupadd` command shown",
-            Weight.BLOCKS, Weight.WARNS),
-    ACCOUNTS_UNKNOWN(
-            Area.HOST,
-            "The account lookup failed",
-            "Check `getent passwd` and `getent group`",
+            Weight.BLOCKS,
             Weight.WARNS),
+    ACCOUNTS_UNKNOWN(Area.HOST, "The account lookup failed", "Check `getent passwd` and `getent group`", Weight.WARNS),
     ADAPTER_LACKS(
             Area.HOST,
             "A tool, privilege or kernel feature that the group needs is missing",
             "Run the install command shown; see `sfo plugin list`",
-            Weight.BLOCKS, Weight.WARNS),
+            Weight.BLOCKS,
+            Weight.WARNS),
     CERTIFICATE_EXPIRING(
             Area.HOST,
             "A certificate has expired or expires within 30 days",
@@ -287,7 +264,8 @@ public enum ReasonCode {
             Area.HOST,
             "The gateway does not answer on a member's NIC",
             "Check the gateway, the switch port and the VLAN",
-            Weight.BLOCKS, Weight.WARNS),
+            Weight.BLOCKS,
+            Weight.WARNS),
     MTU_DIFFERS(
             Area.HOST,
             "The members' NICs for a failover interface have different MTUs",
@@ -342,7 +320,8 @@ public enum ReasonCode {
             Area.HOST,
             "A member runs an older release, which lacks a feature or requires tools that the group does not use",
             "[Upgrade](upgrading.md) that member",
-            Weight.BLOCKS, Weight.WARNS),
+            Weight.BLOCKS,
+            Weight.WARNS),
     AUTO_FAILED(
             Area.AUTO_SERVICES,
             "The last run failed",

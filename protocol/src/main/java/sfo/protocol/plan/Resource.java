@@ -236,7 +236,8 @@ public sealed interface Resource {
 
         @Override
         public String title() {
-            return count(shares.size(), "SMB share") + domain.map(it -> " in " + it.realm()).orElse("");
+            return count(shares.size(), "SMB share")
+                    + domain.map(it -> " in " + it.realm()).orElse("");
         }
 
         @Override

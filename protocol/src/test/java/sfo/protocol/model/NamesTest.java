@@ -17,7 +17,9 @@ class NamesTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"", ".", "..", ".a", "a.", "a..b", "-a", "a-", "a-.b", "a/b", "a b", "a=b", "a,b", "a:b", "a*", "a\n"})
+            strings = {
+                "", ".", "..", ".a", "a.", "a..b", "-a", "a-", "a-.b", "a/b", "a b", "a=b", "a,b", "a:b", "a*", "a\n"
+            })
     void malformedApplianceNamesAreRefused(String name) {
         assertThatThrownBy(() -> Names.appliance("member", name))
                 .isInstanceOf(Invalid.class)

@@ -41,7 +41,8 @@ final class ChangingTerms {
         if (!may && override.isEmpty()) {
             String silent = String.join(", ", missing(t, heard));
             t.finish(Answer.refused(
-                    "cannot change the quorum settings of " + t.me.group() + ": a majority of voters must confirm the change. No changes were made. To check the voters, run: sfo members",
+                    "cannot change the quorum settings of " + t.me.group()
+                            + ": a majority of voters must confirm the change. No changes were made. To check the voters, run: sfo members",
                     List.of(new Reason(
                             "NO-MAJORITY",
                             Reason.Weight.BLOCKS,
@@ -105,8 +106,8 @@ final class ChangingTerms {
             back(t);
             t.finish(Answer.of(
                     ExitCode.ROLLED_BACK,
-                    "the change was rolled back and the old quorum settings still apply: " + String.join(", ", missing) + " did not confirm the new settings within "
-                            + limit.toSeconds() + " s"));
+                    "the change was rolled back and the old quorum settings still apply: " + String.join(", ", missing)
+                            + " did not confirm the new settings within " + limit.toSeconds() + " s"));
         }
     }
 

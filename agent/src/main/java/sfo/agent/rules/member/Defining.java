@@ -52,7 +52,10 @@ final class Defining {
             keep(t, definition); // one that votes no more is told so, too
         }
         if (forgotten) {
-            t.abstain("this appliance had no record of the group, which is active on " + m.claim().appliance(), t.now.wall());
+            t.abstain(
+                    "this appliance had no record of the group, which is active on "
+                            + m.claim().appliance(),
+                    t.now.wall());
         }
         if ((votes || t.exists())
                 && m.claim().outranks(t.state().claim())
@@ -62,7 +65,11 @@ final class Defining {
         if (!votes && !t.named() && t.state().servingSaga().isPresent()) {
             Hearing.release(t); // nobody sends it heartbeats any more
         }
-        answer(t, m, t.state().version(), votes ? Optional.empty() : Optional.of(t.me.self() + " is not a member of the group"));
+        answer(
+                t,
+                m,
+                t.state().version(),
+                votes ? Optional.empty() : Optional.of(t.me.self() + " is not a member of the group"));
     }
 
     private static void keep(Turn t, GroupDefinition definition) {
@@ -139,10 +146,14 @@ final class Defining {
         GroupDefinition definition = c.definition();
         if (t.exists()) {
             t.finish(Answer.refused(
-                    "group \"" + t.me.group() + "\" already exists. No changes were made. To see it, run: sfo group show " + t.me.group(), List.of()));
+                    "group \"" + t.me.group()
+                            + "\" already exists. No changes were made. To see it, run: sfo group show " + t.me.group(),
+                    List.of()));
         } else if (!definition.home().equals(t.me.self())) {
             t.finish(Answer.refused(
-                    "cannot create group " + t.me.group() + ": a group must be created on its home appliance. No changes were made. Run the command on " + definition.home() + ", or specify " + t.me.self() + " as the home.",
+                    "cannot create group " + t.me.group()
+                            + ": a group must be created on its home appliance. No changes were made. Run the command on "
+                            + definition.home() + ", or specify " + t.me.self() + " as the home.",
                     List.of()));
         } else {
             t.show("members", "Store the definition on every member", "running", 0, "");
@@ -193,8 +204,8 @@ final class Defining {
             abandon(
                     t,
                     s.offered(),
-                    "no response from " + String.join(", ", missing) + " within " + MemberRules.MEMBERS_ANSWER.toSeconds()
-                            + " s; check that its agent is running");
+                    "no response from " + String.join(", ", missing) + " within "
+                            + MemberRules.MEMBERS_ANSWER.toSeconds() + " s; check that its agent is running");
         }
     }
 
@@ -226,7 +237,9 @@ final class Defining {
         if (t.state().abstains()) {
             // of what it has forgotten to have made it would make another one of the same version
             t.finish(Answer.refused(
-                    "cannot change group " + t.me.group() + ": " + t.me.self() + " may have lost earlier changes and must first hear from all other members. No changes were made. If a member is permanently lost, run: sfo resolve " + t.me.group(),
+                    "cannot change group " + t.me.group() + ": " + t.me.self()
+                            + " may have lost earlier changes and must first hear from all other members. No changes were made. If a member is permanently lost, run: sfo resolve "
+                            + t.me.group(),
                     List.of()));
             return;
         }
@@ -280,14 +293,17 @@ final class Defining {
             if (s.to().former().isEmpty()) {
                 ChangingTerms.back(t);
             }
-            t.finish(Answer.of(ExitCode.ROLLED_BACK, "the change was rolled back and the group is served as before: " + told.error()));
+            t.finish(Answer.of(
+                    ExitCode.ROLLED_BACK,
+                    "the change was rolled back and the group is served as before: " + told.error()));
         }
     }
 
     static Answer heldElsewhere(Turn t) {
         return Answer.of(
                 ExitCode.NEEDS_ATTENTION,
-                "the active appliance changed during the operation: " + t.heldBy() + ". That appliance determines whether the change takes effect. To check, run: sfo group show "
+                "the active appliance changed during the operation: " + t.heldBy()
+                        + ". That appliance determines whether the change takes effect. To check, run: sfo group show "
                         + t.me.group());
     }
 
@@ -297,8 +313,9 @@ final class Defining {
             t.finish(MemberRules.wrongAppliance(t, "destroy"));
         } else if (!t.definition().volumes().isEmpty()) {
             t.finish(Answer.refused(
-                    "cannot destroy group " + t.me.group() + ": it still has volumes. No changes were made. First run: sfo cdp destroy " + t.me.group() + "/"
-                            + t.definition().volumes().get(0).name(),
+                    "cannot destroy group " + t.me.group()
+                            + ": it still has volumes. No changes were made. First run: sfo cdp destroy " + t.me.group()
+                            + "/" + t.definition().volumes().get(0).name(),
                     List.of()));
         } else if (!t.holds()) {
             t.store(n -> new GroupEvent.Destroyed(n, t.now.wall()));

@@ -96,7 +96,9 @@ final class FailingOver {
             t.reply(
                     wish,
                     Answer.refused(
-                            "cannot plan a failover of " + t.me.group() + " here: " + t.me.self() + " is the active appliance. Run the command on " + String.join(" or ", t.otherMembers()) + ".",
+                            "cannot plan a failover of " + t.me.group() + " here: " + t.me.self()
+                                    + " is the active appliance. Run the command on "
+                                    + String.join(" or ", t.otherMembers()) + ".",
                             List.of()));
         } else {
             String from = failed(t, Optional.empty());
@@ -119,17 +121,24 @@ final class FailingOver {
         Claim held = t.state().claim();
         if (standing == Standing.HOLDS || standing == Standing.SUPERSEDED) {
             t.finish(Answer.refused(
-                    "cannot fail over " + t.me.group() + ": " + t.me.self() + " is already the active appliance. No changes were made.",
+                    "cannot fail over " + t.me.group() + ": " + t.me.self()
+                            + " is already the active appliance. No changes were made.",
                     List.of(new Reason(
-                            "ALREADY-HOLDS", Weight.BLOCKS, t.me.self() + " holds claim " + held.tag(), "run: sfo status"))));
+                            "ALREADY-HOLDS",
+                            Weight.BLOCKS,
+                            t.me.self() + " holds claim " + held.tag(),
+                            "run: sfo status"))));
         } else if (t.named()) {
             // whoever took over from it may be silent now: its own replica is no proof that nobody did
             t.finish(Answer.refused(
-                    "cannot fail over " + t.me.group() + ": " + t.me.self() + " already holds the claim but is not serving the group. No changes were made.",
+                    "cannot fail over " + t.me.group() + ": " + t.me.self()
+                            + " already holds the claim but is not serving the group. No changes were made.",
                     List.of(new Reason(
                             "HELD-HERE",
                             Weight.BLOCKS,
-                            "the latest claim known to " + t.me.self() + " is its own (" + held.tag() + "); it resumes serving when another member confirms the claim", "to resume without that confirmation, run: sfo resume " + t.me.group()))));
+                            "the latest claim known to " + t.me.self() + " is its own (" + held.tag()
+                                    + "); it resumes serving when another member confirms the claim",
+                            "to resume without that confirmation, run: sfo resume " + t.me.group()))));
         } else if (!t.otherMembers().contains(from)) {
             t.finish(Answer.of(
                     ExitCode.USAGE,
@@ -137,11 +146,13 @@ final class FailingOver {
                             + String.join(", ", t.otherMembers())));
         } else if (isOfAnother(t, from)) {
             t.finish(Answer.refused(
-                    "cannot fail over " + t.me.group() + " from " + from + ", which is not the active appliance. No changes were made.",
+                    "cannot fail over " + t.me.group() + " from " + from
+                            + ", which is not the active appliance. No changes were made.",
                     List.of(new Reason(
                             "WRONG-HOLDER",
                             Weight.BLOCKS,
-                            "the active appliance is " + held.appliance() + " (claim " + held.tag() + ")", "run: sfo failover " + t.me.group() + " --from " + held.appliance()))));
+                            "the active appliance is " + held.appliance() + " (claim " + held.tag() + ")",
+                            "run: sfo failover " + t.me.group() + " --from " + held.appliance()))));
         } else if (f.request().fence() && Fencing.device(t, from).isEmpty()) {
             t.finish(Fencing.none(from));
         } else {
@@ -193,7 +204,8 @@ final class FailingOver {
     private static Answer unproved(Turn t, String verb, String error) {
         return Answer.refused(
                 "pre-flight checks could not run. No changes were made on this appliance.",
-                List.of(new Reason("LOOK-FAILED", Weight.BLOCKS, error, "to try again, run: sfo " + verb + " " + t.me.group())));
+                List.of(new Reason(
+                        "LOOK-FAILED", Weight.BLOCKS, error, "to try again, run: sfo " + verb + " " + t.me.group())));
     }
 
     private static void assessed(Turn t, Wish.Failover f, Assessment a) {
@@ -230,7 +242,11 @@ final class FailingOver {
         }
         if (request.plan().isPresent() && !request.plan().get().equals(plan.hash())) {
             t.finish(Answer.refused(
-                    refusal(a, "the plan has changed (its hash is " + plan.hash() + ", not " + request.plan().get() + ")") + " To review the plan, run: sfo plan " + t.me.group(),
+                    refusal(
+                                    a,
+                                    "the plan has changed (its hash is " + plan.hash() + ", not "
+                                            + request.plan().get() + ")")
+                            + " To review the plan, run: sfo plan " + t.me.group(),
                     List.of()));
             return;
         }
@@ -358,8 +374,11 @@ final class FailingOver {
         boolean given = other.appliance().equals(t.me.self());
         return Answer.of(
                 ExitCode.BUSY,
-                "cannot fail over " + t.me.group() + ": " + (given ? "the group was returned to this appliance in the meantime: " : "another claim came first: ") + other.tag()
-                        + "; for details, run: sfo status " + t.me.group());
+                "cannot fail over " + t.me.group() + ": "
+                        + (given
+                                ? "the group was returned to this appliance in the meantime: "
+                                : "another claim came first: ")
+                        + other.tag() + "; for details, run: sfo status " + t.me.group());
     }
 
     static void acknowledged(Turn t, GroupMessage.Acknowledge m) {
@@ -411,9 +430,7 @@ final class FailingOver {
         } else if (t.isPast(t.operation.orElseThrow().asks()
                 + MemberRules.MEMBERS_ANSWER.plus(Leasing.votersWait(t)).toNanos())) {
             t.finish(noMajority(
-                    t,
-                    s.assessment(),
-                    yes.size() + " of " + group.voters().size() + " voters acknowledged the claim"));
+                    t, s.assessment(), yes.size() + " of " + group.voters().size() + " voters acknowledged the claim"));
         }
     }
 
@@ -424,12 +441,18 @@ final class FailingOver {
                         "NO-MAJORITY",
                         Weight.BLOCKS,
                         votes + "; " + GroupRules.needed(a.group().voters().size()) + " are required",
-                        "start the agents on the other voters; or, if you have verified that no other appliance is serving the group, run: sfo failover " + t.me.group() + " --override \"REASON\"")));
+                        "start the agents on the other voters; or, if you have verified that no other appliance is serving the group, run: sfo failover "
+                                + t.me.group() + " --override \"REASON\"")));
     }
 
-    private static String refusal(Assessment a, String why) { return "cannot fail over " + a.group().name() + ": " + why + ". " + Fencing.untouched(a); } private static Answer changedMeanwhile(Turn t, Assessment a) {
+    private static String refusal(Assessment a, String why) {
+        return "cannot fail over " + a.group().name() + ": " + why + ". " + Fencing.untouched(a);
+    }
+
+    private static Answer changedMeanwhile(Turn t, Assessment a) {
         return Answer.refused(
-                refusal(a, "the group's definition changed during the checks") + " To review it, run: sfo group show " + t.me.group(),
+                refusal(a, "the group's definition changed during the checks") + " To review it, run: sfo group show "
+                        + t.me.group(),
                 List.of());
     }
 

@@ -38,7 +38,8 @@ final class Fencing {
 
     static Answer none(String appliance) {
         return Answer.refused(
-                "cannot fence " + appliance + ". No changes were made.", List.of(new Reason(
+                "cannot fence " + appliance + ". No changes were made.",
+                List.of(new Reason(
                         "NO-FENCE",
                         Weight.BLOCKS,
                         "this appliance's settings have no fence device for " + appliance,
@@ -78,7 +79,8 @@ final class Fencing {
         }
         String agent = device(t, in.appliance()).orElseThrow();
         String found = in.appliance() + (in.off() ? " is powered off" : " is not confirmed to be powered off");
-        t.act(new Act.Warn("failover of group " + t.me.group() + ": " + found + "; " + agent + " reported: " + in.detail()));
+        t.act(new Act.Warn(
+                "failover of group " + t.me.group() + ": " + found + "; " + agent + " reported: " + in.detail()));
         t.show(
                 "fence",
                 found,
@@ -87,13 +89,14 @@ final class Fencing {
                 in.detail());
         if (!in.off() && f.request().override().isEmpty()) {
             t.finish(Answer.refused(
-                    "cannot fail over " + t.me.group() + ": failed to fence " + in.appliance() + ". No changes were made on this appliance.",
+                    "cannot fail over " + t.me.group() + ": failed to fence " + in.appliance()
+                            + ". No changes were made on this appliance.",
                     List.of(new Reason(
                             "FENCE-FAILED",
                             Weight.BLOCKS,
                             agent + " did not confirm that " + in.appliance() + " is powered off: " + in.detail(),
-                            "if you have verified that " + in.appliance() + " is powered off, run: sfo failover " + t.me.group()
-                                    + " --override \"REASON\""))));
+                            "if you have verified that " + in.appliance() + " is powered off, run: sfo failover "
+                                    + t.me.group() + " --override \"REASON\""))));
             return;
         }
         t.operation = Optional.of(asked.get().anew(t.now, new Stage.Fenced(in.off())));
@@ -109,6 +112,7 @@ final class Fencing {
     /** What a refusal begins with: true also of the appliance that was switched off. */
     static String untouched(Assessment a) {
         return foundOff(a)
-                ? "Appliance " + a.from() + " was powered off. No other changes were made." : "No changes were made.";
+                ? "Appliance " + a.from() + " was powered off. No other changes were made."
+                : "No changes were made.";
     }
 }

@@ -185,8 +185,11 @@ final class HandingOver {
                 t.handOver = t.handOver.notKnown();
                 t.finish(Answer.of(
                         ExitCode.NEEDS_ATTENTION,
-                        "the handover permit for " + g.to() + " expired, and " + t.me.self() + " cannot determine whether " + g.to() + " took over. " + t.me.self() + " is not serving the group. This resolves automatically when " + g.to() + " responds again. If you have verified that " + g.to() + " is powered off, run: sfo resolve "
-                                + t.me.group()));
+                        "the handover permit for " + g.to() + " expired, and " + t.me.self()
+                                + " cannot determine whether " + g.to() + " took over. " + t.me.self()
+                                + " is not serving the group. This resolves automatically when " + g.to()
+                                + " responds again. If you have verified that " + g.to()
+                                + " is powered off, run: sfo resolve " + t.me.group()));
             }
         });
     }
@@ -282,7 +285,11 @@ final class HandingOver {
                 || t.isPast(until)
                 || !t.standsBy()
                 || !m.claim().outranks(t.state().claim())) {
-            notOpened(t, m.from(), m.claim(), "the handover permit reached " + t.me.self() + " too late or was a duplicate");
+            notOpened(
+                    t,
+                    m.from(),
+                    m.claim(),
+                    "the handover permit reached " + t.me.self() + " too late or was a duplicate");
             return;
         }
         t.handOver = t.handOver.receiving(m.from());
@@ -323,7 +330,8 @@ final class HandingOver {
     static String waiting(HandOver handOver, String group) {
         return handOver.unknown()
                 ? "to learn whether " + handOver.giving().map(Giving::to).orElse("")
-                        + " took over the group after the handover; if you have verified that it did not, run: sfo resolve " + group
+                        + " took over the group after the handover; if you have verified that it did not, run: sfo resolve "
+                        + group
                 : "";
     }
 }

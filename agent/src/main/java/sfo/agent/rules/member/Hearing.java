@@ -236,7 +236,10 @@ final class Hearing {
         } else if (c instanceof Conclusion.PermitUsed) {
             HandingOver.over(t, true, from + " is serving the group");
         } else if (c instanceof Conclusion.PermitUnused) {
-            HandingOver.over(t, false, from + " did not take over; for the cause, on " + from + ", run: sfo history " + t.me.group());
+            HandingOver.over(
+                    t,
+                    false,
+                    from + " did not take over; for the cause, on " + from + ", run: sfo history " + t.me.group());
         }
     }
 

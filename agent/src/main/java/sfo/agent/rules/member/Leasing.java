@@ -154,8 +154,9 @@ final class Leasing {
                 : List.of(new Reason(
                         "LEASE-UNKNOWN",
                         Weight.BLOCKS,
-                        t.state().claim().appliance() + " never confirmed that it enforces the lease for claim " + t.state().claim().tag() + ", so it may still be serving the group",
-                        "if you have verified that " + t.state().claim().appliance() + " is powered off, run: sfo failover " + t.me.group()
-                                + " --override \"REASON\""));
+                        t.state().claim().appliance() + " never confirmed that it enforces the lease for claim "
+                                + t.state().claim().tag() + ", so it may still be serving the group",
+                        "if you have verified that " + t.state().claim().appliance()
+                                + " is powered off, run: sfo failover " + t.me.group() + " --override \"REASON\""));
     }
 }

@@ -93,10 +93,13 @@ public final class MemberRules {
         } else if (input instanceof Input.Stopped) {
             // what is stored goes on with the next actor system, but nobody answers for it there
             t.finish(Answer.of(
-                    ExitCode.NEEDS_ATTENTION, "the agent restarted internally during the operation; to check the result, run: sfo status " + me.group()));
+                    ExitCode.NEEDS_ATTENTION,
+                    "the agent restarted internally during the operation; to check the result, run: sfo status "
+                            + me.group()));
         } else if (input instanceof Input.Broke in) {
             if (t.operation.filter(o -> o.saga().isEmpty()).isPresent()) {
-                t.finish(Answer.of(ExitCode.ROLLED_BACK, "the operation failed and no changes were made: " + in.error()));
+                t.finish(Answer.of(
+                        ExitCode.ROLLED_BACK, "the operation failed and no changes were made: " + in.error()));
             }
         }
         return t.end();
@@ -109,7 +112,8 @@ public final class MemberRules {
     public static List<Act> unsaid(Member me, Decision lost) {
         Answer unknown = Answer.of(
                 ExitCode.NEEDS_ATTENTION,
-                "the journal could not be written; to check the result of the operation, run: sfo status " + me.group());
+                "the journal could not be written; to check the result of the operation, run: sfo status "
+                        + me.group());
         return lost.acts().stream()
                 .flatMap(act -> act instanceof Act.Reply a
                         ? Stream.of(a.wish())
@@ -121,12 +125,16 @@ public final class MemberRules {
     /** What a member waits for, for people; empty if for nothing. */
     public static String waitsFor(Member me, GroupState state, Memory memory, long nanos) {
         if (state.conflict().isPresent()) {
-            return "for an operator: there are two conflicting claims of generation " + state.claim().generation() + " ("
-                    + state.claim().tag() + " and " + state.conflict().get().tag() + "); on the appliance that should be active, run: sfo resolve "
+            return "for an operator: there are two conflicting claims of generation "
+                    + state.claim().generation() + " ("
+                    + state.claim().tag() + " and " + state.conflict().get().tag()
+                    + "); on the appliance that should be active, run: sfo resolve "
                     + me.group();
         }
         if (state.abstains()) {
-            return "to hear from all other members: " + me.self() + " may have lost claim records and does not vote until then; if a member is permanently lost, run: sfo resolve " + me.group();
+            return "to hear from all other members: " + me.self()
+                    + " may have lost claim records and does not vote until then; if a member is permanently lost, run: sfo resolve "
+                    + me.group();
         }
         boolean unconfirmed = GroupRules.standing(state, me.self(), me.boot()) == Standing.UNCONFIRMED;
         Optional<String> alone = memory.beats().values().stream()
@@ -135,7 +143,8 @@ public final class MemberRules {
                 .findFirst();
         if (alone.isPresent()) {
             return "for an operator: split brain, " + alone.get() + " has writes that " + me.self()
-                    + " never received; to serve without those writes (they are saved as a split-brain copy), run: sfo resume " + me.group();
+                    + " never received; to serve without those writes (they are saved as a split-brain copy), run: sfo resume "
+                    + me.group();
         }
         if (unconfirmed && !memory.resumeFailure().isEmpty()) {
             return "to retry a failed resume: " + memory.resumeFailure()
@@ -146,8 +155,8 @@ public final class MemberRules {
             return "paused: the lease has expired, and the failover interfaces pass no traffic until a majority of voters renews it; to check the voters, run: sfo members";
         }
         return unconfirmed
-                ? "for another member to confirm that " + me.self() + " is still the active appliance; if all other members are down, run: sfo resume "
-                        + me.group()
+                ? "for another member to confirm that " + me.self()
+                        + " is still the active appliance; if all other members are down, run: sfo resume " + me.group()
                 : HandingOver.waiting(memory.handOver(), me.group());
     }
 
@@ -242,17 +251,29 @@ public final class MemberRules {
 
     static Answer wrongAppliance(Turn t, String what) {
         String holder = t.state().claim().appliance();
-        String where = holder.isEmpty() ? "the active appliance" : holder; return Answer.refused(what + " refused: " + t.me.self() + " is not serving group " + t.me.group() + ". No changes were made. Run the command on " + where + ".", List.of(new Reason("WRONG-APPLIANCE", Weight.BLOCKS, holder.isEmpty() ? "no appliance is known to hold the group's claim" : "appliance " + holder + " holds the group's claim", "run the command on " + where)));
+        String where = holder.isEmpty() ? "the active appliance" : holder;
+        return Answer.refused(
+                what + " refused: " + t.me.self() + " is not serving group " + t.me.group()
+                        + ". No changes were made. Run the command on " + where + ".",
+                List.of(new Reason(
+                        "WRONG-APPLIANCE",
+                        Weight.BLOCKS,
+                        holder.isEmpty()
+                                ? "no appliance is known to hold the group's claim"
+                                : "appliance " + holder + " holds the group's claim",
+                        "run the command on " + where)));
     }
 
     static Answer onlyVotes(Turn t, String what) {
         String where = String.join(" or ", t.definition().members());
         return Answer.refused(
-                what + " refused: " + t.me.self() + " is a witness of group " + t.me.group() + ". No changes were made. Run the command on " + where + ".",
+                what + " refused: " + t.me.self() + " is a witness of group " + t.me.group()
+                        + ". No changes were made. Run the command on " + where + ".",
                 List.of(new Reason(
                         "WITNESS",
                         Weight.BLOCKS,
-                        "a witness only votes and never serves the group", "run the command on " + where)));
+                        "a witness only votes and never serves the group",
+                        "run the command on " + where)));
     }
 
     private static void journalRead(Turn t) {

@@ -65,7 +65,10 @@ final class Resuming {
         if (t.isPast(t.operation.orElseThrow().asks() + CONFIRMED.toNanos())) {
             t.finish(Answer.of(
                     ExitCode.NEEDS_ATTENTION,
-                    "the undo failed: " + undo.why() + ". Because of the lease, " + t.me.self() + " does not serve group " + t.me.group() + " until another member confirms its claim. To check the members, run: sfo members; if all other members are down, run: sfo resume " + t.me.group()));
+                    "the undo failed: " + undo.why() + ". Because of the lease, " + t.me.self()
+                            + " does not serve group " + t.me.group()
+                            + " until another member confirms its claim. To check the members, run: sfo members; if all other members are down, run: sfo resume "
+                            + t.me.group()));
         }
     }
 
@@ -87,7 +90,10 @@ final class Resuming {
     static void restore(Turn t, Wish.Restore r) {
         if (t.exists()) {
             t.finish(Answer.refused(
-                    "cannot restore group " + t.me.group() + ": its definition was just received from a peer. No changes were made. For details, run: sfo status " + t.me.group(), List.of()));
+                    "cannot restore group " + t.me.group()
+                            + ": its definition was just received from a peer. No changes were made. For details, run: sfo status "
+                            + t.me.group(),
+                    List.of()));
             return;
         }
         long generation = Math.max(
@@ -102,7 +108,8 @@ final class Resuming {
         if (t.holds() && (!t.broken.isEmpty() || !r.skip().equals(t.state().skipped()))) {
             Serving.takeDown(t);
         } else if (t.holds()) {
-            t.finish(Answer.refused("nothing to resume: " + t.me.self() + " is already serving group " + t.me.group(), List.of()));
+            t.finish(Answer.refused(
+                    "nothing to resume: " + t.me.self() + " is already serving group " + t.me.group(), List.of()));
         } else if (!t.named()) {
             t.finish(MemberRules.wrongAppliance(t, "resume"));
         } else {
@@ -121,7 +128,9 @@ final class Resuming {
         GroupRules.unguarded(t.definition(), t.otherMembers(), said.keySet(), r.by().reason())
                 .ifPresent(reasons::add);
         if (!reasons.isEmpty()) {
-            t.finish(Answer.refused("cannot resume " + t.me.group() + ": another appliance may be serving it. No changes were made.", reasons));
+            t.finish(Answer.refused(
+                    "cannot resume " + t.me.group() + ": another appliance may be serving it. No changes were made.",
+                    reasons));
         } else if (t.state().openOperation().isPresent() || !t.named()) {
             t.finish(MemberRules.wrongAppliance(t, "resume"));
         } else {
@@ -178,7 +187,10 @@ final class Resuming {
         Optional<String> open = t.state().openOperation();
         if (t.handOver.unknown()) {
             HandingOver.over(t, false, why);
-            t.reply(wish, Answer.done(t.me.self() + " is resuming group " + t.me.group() + "; to follow progress, run: sfo status"));
+            t.reply(
+                    wish,
+                    Answer.done(t.me.self() + " is resuming group " + t.me.group()
+                            + "; to follow progress, run: sfo status"));
         } else if (t.state().conflict().isPresent() && !t.mayServe()) {
             t.reply(wish, MemberRules.onlyVotes(t, "resolve"));
         } else if (t.state().conflict().isPresent()) {

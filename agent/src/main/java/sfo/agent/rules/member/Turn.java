@@ -288,8 +288,8 @@ final class Turn {
     /** What this appliance acknowledged before it may have forgotten: it does not vote until it caught up. */
     void abstain(String why, Instant since) {
         store(n -> new GroupEvent.Abstained(n, why, since));
-        act(new Act.Warn(
-                me.self() + " does not vote in group " + me.group() + " until it has heard from all other members: " + why));
+        act(new Act.Warn(me.self() + " does not vote in group " + me.group()
+                + " until it has heard from all other members: " + why));
     }
 
     void act(Act act) {

@@ -26,7 +26,8 @@ final class Undoing {
         if (home.equals(t.me.self()) && u.request().acceptLoss() && !u.request().dryRun()) {
             // it was served here again without what another member wrote
             t.act(new Act.AcceptLoss(true));
-            t.finish(Answer.done(home + " is already serving group " + t.me.group() + ". Diverged writes on the other members will be discarded and saved as split-brain copies, and their replicas resynced. To follow progress, run: sfo cdp show "
+            t.finish(Answer.done(home + " is already serving group " + t.me.group()
+                    + ". Diverged writes on the other members will be discarded and saved as split-brain copies, and their replicas resynced. To follow progress, run: sfo cdp show "
                     + t.me.group()));
             return;
         }
@@ -63,7 +64,9 @@ final class Undoing {
     }
 
     private static Answer servesOn(Turn t, List<Reason> reasons) {
-        return Answer.refused("cannot undo the failover of " + t.me.group() + ". " + t.me.self() + " is still serving the group.", reasons);
+        return Answer.refused(
+                "cannot undo the failover of " + t.me.group() + ". " + t.me.self() + " is still serving the group.",
+                reasons);
     }
 
     static void mirroring(Turn t, Operation.Stage.Mirroring s, Wish.Undo u) {
@@ -75,8 +78,9 @@ final class Undoing {
         }
         // one that falls silent is waited for like a mirror: its disk is busy with what it keeps aside, or its agent
         // restarts
-        Optional<String> behind =
-                beat.isPresent() ? UndoRules.notYetMirrored(t.mirrors, beat) : Optional.of(s.to() + " is not responding");
+        Optional<String> behind = beat.isPresent()
+                ? UndoRules.notYetMirrored(t.mirrors, beat)
+                : Optional.of(s.to() + " is not responding");
         if (behind.isPresent()) {
             List<MirrorState> home = beat.map(GroupMessage.Beat::mirrors).orElse(s.home());
             boolean moves = UndoRules.isCopied(t.mirrors) || !home.equals(s.home());
@@ -89,7 +93,10 @@ final class Undoing {
                         beat.isEmpty()
                                 ? servesOn(t, reasons)
                                 : Answer.refused(
-                                        "cannot undo the failover of " + t.me.group() + ": the resync to " + s.to() + " made no progress for " + idle.toSeconds() + " s; " + behind.get() + " (" + details(t) + "). " + t.me.self() + " is still serving the group.",
+                                        "cannot undo the failover of " + t.me.group() + ": the resync to " + s.to()
+                                                + " made no progress for " + idle.toSeconds() + " s; " + behind.get()
+                                                + " (" + details(t) + "). " + t.me.self()
+                                                + " is still serving the group.",
                                         List.of()));
             } else {
                 t.show("resync", "Resync " + s.to(), "running", 0, behind.get());

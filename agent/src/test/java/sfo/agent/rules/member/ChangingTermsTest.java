@@ -106,7 +106,9 @@ class ChangingTermsTest {
         assertThat(sent(c.last, "w")).as("whoever is to vote is told").isNotEmpty();
         assertThat(c.last.acts())
                 .contains(new Act.Show(
-                        "op", new Progress("change", "terms", "Confirm the quorum settings with the voters", "running", 0, "")));
+                        "op",
+                        new Progress(
+                                "change", "terms", "Confirm the quorum settings with the voters", "running", 0, "")));
         assertThat(c.adjusts()).isEmpty();
         // one that does not know it yet
         assertThat(c.then(11_000, confirms("b", c.before, 10_900)).adjusts()).isEmpty();
@@ -343,7 +345,8 @@ class ChangingTermsTest {
         a.hears(new GroupMessage.Definition("b", "files", after, B2));
         assertThat(a.state.definition()).contains(after);
         assertThat(a.state.claim()).isEqualTo(B2);
-        assertThat(a.told("files-1")).containsExactly(new SagaInput.Release("group files is now claimed by " + B2.tag()));
+        assertThat(a.told("files-1"))
+                .containsExactly(new SagaInput.Release("group files is now claimed by " + B2.tag()));
         // its agent died before that was done
         a.restarted().on(new Input.JournalRead());
         assertThat(a.orders()).isNotEmpty();

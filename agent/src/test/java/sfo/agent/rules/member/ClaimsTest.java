@@ -478,7 +478,9 @@ class ClaimsTest {
         assertThat(b.state.claim()).isEqualTo(A1);
         assertThat(b.sent())
                 .containsExactly(new Act.Send(
-                        "a", new GroupMessage.DefinitionKept("b", "files", 9, Optional.of("b is not a member of the group"))));
+                        "a",
+                        new GroupMessage.DefinitionKept(
+                                "b", "files", 9, Optional.of("b is not a member of the group"))));
     }
 
     // --- operators on several survivors at the same moment
@@ -643,7 +645,8 @@ class ClaimsTest {
         b.wants(wish).proved(wish, "a");
         assertThat(b.events()).contains(new GroupEvent.Overridden(4, "its plug is in my hand", Sample.NOON));
         b.ended("files-2", Kind.FAILOVER, "a", Outcome.DONE, "");
-        Consumer<Reason> shown = Says.reason("OVERRIDDEN", Weight.WARNS, "on b", "its plug is in my hand", "sfo resolve files");
+        Consumer<Reason> shown =
+                Says.reason("OVERRIDDEN", Weight.WARNS, "on b", "its plug is in my hand", "sfo resolve files");
         assertThat(shown(b)).anySatisfy(shown);
         assertThat(shown(b.booted("next"))).as("whatever happens").satisfiesExactly(shown);
 

@@ -144,9 +144,13 @@ class DefiningTest {
         assertThat(b.events())
                 .containsExactly(
                         new GroupEvent.Defined(1, GROUP, NOON),
-                        new GroupEvent.Abstained(2, "this appliance had no record of the group, which is active on a", NOON),
+                        new GroupEvent.Abstained(
+                                2, "this appliance had no record of the group, which is active on a", NOON),
                         new GroupEvent.ClaimKnown(3, A1, "received with the group definition", NOON));
-        assertThat(b.acts(Act.Warn.class)).singleElement().asString().contains("b does not vote in group files", "no record");
+        assertThat(b.acts(Act.Warn.class))
+                .singleElement()
+                .asString()
+                .contains("b does not vote in group files", "no record");
     }
 
     @Test
@@ -270,7 +274,8 @@ class DefiningTest {
         GroupMessage offer = new GroupMessage.Definition("a", "files", OFFERED, Claim.NONE);
         assertThat(a.sent()).containsExactly(new Act.Send("b", offer), new Act.Send("c", offer));
         assertThat(a.shown())
-                .containsExactly(new Progress("create", "members", "Store the definition on every member", "running", 0, ""));
+                .containsExactly(
+                        new Progress("create", "members", "Store the definition on every member", "running", 0, ""));
         assertThat(a.state).isEqualTo(GroupState.EMPTY);
 
         a.hears(keptBy("b"));
@@ -345,7 +350,8 @@ class DefiningTest {
         silent.at(4_999).tick();
         assertThat(silent.answered()).isEmpty();
         silent.at(5_000).tick();
-        assertAbandoned(silent, "group files was not created: no response from c within 5 s; check that its agent is running");
+        assertAbandoned(
+                silent, "group files was not created: no response from c within 5 s; check that its agent is running");
     }
 
     private static void assertAbandoned(OneMember a, String why) {
@@ -361,11 +367,9 @@ class DefiningTest {
     @Test
     void aGroupIsMadeOnItsHomeAndOnce() {
         OneMember b = new OneMember("b").wants(CREATE);
-        assertThat(b.answer())
-                .satisfies(Says.refusal("command on a", "b as the home"));
+        assertThat(b.answer()).satisfies(Says.refusal("command on a", "b as the home"));
         OneMember a = OneMember.of("a", GROUP, A1).wants(CREATE);
-        assertThat(a.answer())
-                .satisfies(Says.refusal("already exists", "sfo group show files"));
+        assertThat(a.answer()).satisfies(Says.refusal("already exists", "sfo group show files"));
         assertThat(a.sent()).isEmpty();
         OneMember again = OneMember.of("a", GROUP, A1)
                 .stored(n -> new GroupEvent.Destroyed(n, NOON))
@@ -433,8 +437,7 @@ class DefiningTest {
         OneMember a = OneMember.serving("a", GROUP, A1).wants(change(BARE));
         a.adjusted("files-1", "smbd: no");
         assertThat(a.events()).isEmpty();
-        assertThat(a.answer())
-                .satisfies(Says.answer(ExitCode.ROLLED_BACK, "as before", "smbd: no"));
+        assertThat(a.answer()).satisfies(Says.answer(ExitCode.ROLLED_BACK, "as before", "smbd: no"));
     }
 
     @Test
@@ -451,7 +454,8 @@ class DefiningTest {
         OneMember b = OneMember.of("b", GROUP, A1).wants(change(BARE));
         assertThat(b.answer().exit()).isEqualTo(ExitCode.REFUSED);
         assertThat(b.answer().text()).contains("change refused", "b is not serving group files");
-        assertThat(b.answer()).satisfies(Says.refusedFor("WRONG-APPLIANCE", "appliance a")); assertThat(b.answer().reasons().get(0).mend()).endsWith("on a");
+        assertThat(b.answer()).satisfies(Says.refusedFor("WRONG-APPLIANCE", "appliance a"));
+        assertThat(b.answer().reasons().get(0).mend()).endsWith("on a");
         OneMember nobodys = new OneMember("b")
                 .stored(n -> new GroupEvent.Defined(n, GROUP, NOON))
                 .wants(change(BARE));
@@ -474,8 +478,7 @@ class DefiningTest {
         a.ended(a.opened().saga(), Kind.RESUME, "a", Outcome.DONE, "");
         assertThat(a.standing()).isEqualTo(GroupRules.Standing.HOLDS);
         a.wants(change);
-        assertThat(a.answer())
-                .satisfies(Says.refusal("a may have lost", "sfo resolve files"));
+        assertThat(a.answer()).satisfies(Says.refusal("a may have lost", "sfo resolve files"));
         a.hears(new GroupMessage.Definition("e", "files", forgotten, A1));
         assertThat(a.state.definition()).as("of others there may be newer ones").contains(known);
         a.hears(HearingTest.versioned(a.standsBy("e"), forgotten.version()));
@@ -510,8 +513,7 @@ class DefiningTest {
                 .extracting(Reason::code)
                 .containsExactly("WRONG-APPLIANCE");
         OneMember a = OneMember.serving("a", GROUP, A1).wants(DESTROY);
-        assertThat(a.answer())
-                .satisfies(Says.refusal("still has volumes", "sfo cdp destroy files/tank"));
+        assertThat(a.answer()).satisfies(Says.refusal("still has volumes", "sfo cdp destroy files/tank"));
         assertThat(a.events()).isEmpty();
         OneMember served = OneMember.serving("a", BARE, A1).booted("next").wants(DESTROY);
         assertThat(served.answer().reasons())

@@ -78,7 +78,12 @@ class FailingOverTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"OK,DONE,carried out", "WARNS,DONE,carried out", "LOSSY,REFUSED,lossy", "BLOCKS,REFUSED,refused"})
+    @CsvSource({
+        "OK,DONE,proceed",
+        "WARNS,DONE,proceed",
+        "LOSSY,REFUSED,require --accept-loss",
+        "BLOCKS,REFUSED,be refused"
+    })
     void aCheckIsDoneOnlyIfAFailoverWouldBeCarriedOutWithoutLoss(String weight, ExitCode exit, String word) {
         List<Reason> reasons =
                 weight.equals("OK") ? List.of() : List.of(new Reason("X", Weight.valueOf(weight), "", ""));
@@ -91,7 +96,7 @@ class FailingOverTest {
         assertThat(b.answer())
                 .isEqualTo(new Answer(
                         exit,
-                        "a failover of group files would be " + word,
+                        "a failover of group files would " + word,
                         reasons,
                         Optional.of(new Views.CheckView(
                                 "files",
@@ -105,8 +110,7 @@ class FailingOverTest {
     void aLookThatFailsIsNoLook() {
         OneMember b =
                 b().wants(new Wish.Check()).on(new Input.Assessed("w", new Wish.Check(), Optional.empty(), "ip hangs"));
-        assertThat(b.answer())
-                .satisfies(Says.refusedFor("LOOK-FAILED", "ip hangs", "sfo check files"));
+        assertThat(b.answer()).satisfies(Says.refusedFor("LOOK-FAILED", "ip hangs", "sfo check files"));
         b.wants(OneMember.failover()).on(new Input.Assessed("w", OneMember.failover(), Optional.empty(), "ip hangs"));
         assertThat(b.answer().reasons())
                 .satisfiesExactly(Says.reason("LOOK-FAILED", Weight.BLOCKS, "ip hangs", "sfo failover files"));
@@ -124,7 +128,7 @@ class FailingOverTest {
         assertThat(checked(a, ofASurvivor))
                 .isEqualTo(new Answer(
                         ExitCode.DONE,
-                        "as far as its holder a can tell, a failover of group files would be carried out",
+                        "as far as the active appliance a can tell, a failover of group files would proceed",
                         List.of(),
                         Optional.of(new Views.CheckView("files", true, true, List.of(), Optional.empty()))));
     }
@@ -155,8 +159,7 @@ class FailingOverTest {
     void aHolderPlansNoFailoverButItsUndo() {
         OneMember three =
                 OneMember.serving("a", Sample.members("a", "b", "c"), A1).wants(new Wish.ShowPlan(false));
-        assertThat(three.answer())
-                .satisfies(Says.answer(ExitCode.REFUSED, "a is the active appliance", "on b or c"));
+        assertThat(three.answer()).satisfies(Says.answer(ExitCode.REFUSED, "a is the active appliance", "on b or c"));
         OneMember b = OneMember.serving("b", GROUP, B2).wants(new Wish.ShowPlan(true));
         assertThat(b.acts()).containsExactly(new Act.AskSaga("w", new Wish.ShowPlan(true), "files-2"));
         Plan served = b().wants(OneMember.failover())
@@ -208,8 +211,8 @@ class FailingOverTest {
         OneMember b = b().wants(OneMember.failover());
         assertThat(b.events()).isEmpty();
         assertThat(b.shown())
-                .containsExactly(
-                        new Progress("failover", "prove", "Verify that a is down and run pre-flight checks", "running", 0, ""));
+                .containsExactly(new Progress(
+                        "failover", "prove", "Verify that a is down and run pre-flight checks", "running", 0, ""));
         assertThat(b.acts(Act.Assess.class))
                 .containsExactly(new Act.Assess(
                         "w", OneMember.failover(), GROUP, "a", List.of(), Optional.empty(), false, true));
@@ -270,8 +273,7 @@ class FailingOverTest {
     @Test
     void whoServesFailsOverFromNobody() {
         OneMember b = OneMember.serving("b", GROUP, B2).wants(OneMember.failover());
-        assertThat(b.answer())
-                .satisfies(Says.refusedFor("ALREADY-HOLDS", B2.tag(), "sfo status"));
+        assertThat(b.answer()).satisfies(Says.refusedFor("ALREADY-HOLDS", B2.tag(), "sfo status"));
         OneMember superseded = OneMember.serving("b", GROUP, B2)
                 .stored(n -> new GroupEvent.ClaimKnown(n, claim(3, "a"), "", NOON))
                 .wants(OneMember.failover());
@@ -287,8 +289,7 @@ class FailingOverTest {
     @Test
     void aFailoverIsFromTheHolderAndFromNobodyElse() {
         OneMember b = OneMember.of("b", Sample.members("a", "b", "c"), A1);
-        assertThat(b.wants(from("z")).answer())
-                .satisfies(Says.answer(ExitCode.USAGE, "\"z\"", "one of a, c"));
+        assertThat(b.wants(from("z")).answer()).satisfies(Says.answer(ExitCode.USAGE, "\"z\"", "one of a, c"));
         assertThat(b.wants(from("b")).answer().exit()).isEqualTo(ExitCode.USAGE);
         assertThat(b.wants(from("c")).answer())
                 .satisfies(Says.refusedFor("WRONG-HOLDER", A1.tag(), "sfo failover files --from a"));
@@ -463,11 +464,10 @@ class FailingOverTest {
         Claim mine = b.voting();
         b.hears(new GroupMessage.Definition("c", "files", three.above(3), A1));
         b.hears(new GroupMessage.Acknowledge("c", "files", mine, mine));
-        assertThat(b.answer())
-                .satisfies(Says.refusal("definition changed", "sfo group show files"));
+        assertThat(b.answer()).satisfies(Says.refusal("definition changed", "sfo group show files"));
         assertThat(b.events())
-                .containsExactly(
-                        new GroupEvent.ClaimKnown(4, b.state.claim(), "rollback: the group's definition changed", NOON));
+                .containsExactly(new GroupEvent.ClaimKnown(
+                        4, b.state.claim(), "rollback: the group's definition changed", NOON));
         assertThat(b.state.claim().appliance()).isEqualTo("a");
     }
 
@@ -548,7 +548,10 @@ class FailingOverTest {
         OneMember b = OneMember.of("b", three, A1).wants(OneMember.failover()).proved(OneMember.failover(), "a");
         b.hears(new GroupMessage.Propose("c", "files", claim(2, "c")));
         assertThat(b.answer())
-                .satisfies(Says.answer(ExitCode.BUSY, "another claim came first: " + claim(2, "c").tag(), "sfo status files"));
+                .satisfies(Says.answer(
+                        ExitCode.BUSY,
+                        "another claim came first: " + claim(2, "c").tag(),
+                        "sfo status files"));
         assertThat(b.state.claim()).isEqualTo(claim(2, "c"));
         OneMember c = OneMember.of("c", three, A1).wants(OneMember.failover()).proved(OneMember.failover(), "a");
         c.hears(new GroupMessage.Propose("b", "files", B2));
@@ -628,8 +631,7 @@ class FailingOverTest {
         OneMember b = leased(LEASED).wants(OneMember.failover()).at(11_500);
         b.proved(OneMember.failover(), new Assessment(LEASED, "a", List.of(), Optional.of(DEAD)));
         assertThat(b.shown().get(1))
-                .isEqualTo(new Progress(
-                        "failover", "lease", "Wait for the lease to expire", "running", 0, "5 s left"));
+                .isEqualTo(new Progress("failover", "lease", "Wait for the lease to expire", "running", 0, "5 s left"));
         assertThat(b.state.claim()).isEqualTo(A1);
         b.at(13_000).tick();
         assertThat(b.shown()).extracting(Progress::detail).containsExactly("4 s left");

@@ -94,7 +94,8 @@ class FencingTest {
         b.proved(wish(), found(GROUP, ALIVE));
         assertThat(b.acts(Act.Fence.class)).isEmpty();
         assertThat(b.answer().reasons())
-                .satisfiesExactly(Says.reason("PEER-ALIVE", Weight.BLOCKS, "hello: answers", "sfo failover files --fence"));
+                .satisfiesExactly(
+                        Says.reason("PEER-ALIVE", Weight.BLOCKS, "hello: answers", "sfo failover files --fence"));
     }
 
     @Test
@@ -121,7 +122,8 @@ class FencingTest {
         assertThat(b.answer().exit()).isEqualTo(ExitCode.REFUSED);
         assertThat(b.answer().text()).contains("a was powered off", "No other changes");
         assertThat(b.answer().reasons())
-                .satisfiesExactly(Says.reason("PEER-ALIVE", Weight.BLOCKS, "hello: answers", "fence_ipmilan", "powered off"));
+                .satisfiesExactly(
+                        Says.reason("PEER-ALIVE", Weight.BLOCKS, "hello: answers", "fence_ipmilan", "powered off"));
         assertThat(b.state.claim()).isEqualTo(A1);
 
         OneMember later = b(GROUP).wants(wish());
@@ -147,7 +149,8 @@ class FencingTest {
         b.proved(wish(), found(GROUP));
         b.on(new Input.Fenced("w", "a", false, "no route to host"));
         assertThat(b.answer())
-                .satisfies(Says.refusedFor("FENCE-FAILED", "fence_ipmilan", "no route to host", "sfo failover files --override"));
+                .satisfies(Says.refusedFor(
+                        "FENCE-FAILED", "fence_ipmilan", "no route to host", "sfo failover files --override"));
         assertThat(b.memory.operation()).isEmpty();
 
         OneMember overridden = b(GROUP).wants(wish("override"));
@@ -221,8 +224,7 @@ class FencingTest {
         assertThat(two.answered()).isEmpty();
         assertThat(two.voting().appliance()).isEqualTo("b");
         two.at(58_000).tick();
-        assertThat(two.answer().text())
-                .contains("no majority", "a was powered off");
+        assertThat(two.answer().text()).contains("no majority", "a was powered off");
     }
 
     @Test

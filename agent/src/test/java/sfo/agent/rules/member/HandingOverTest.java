@@ -177,8 +177,7 @@ class HandingOverTest {
                 .on(new Input.SagaWantsHandOver("files-2", released()))
                 .on(new Input.TargetsOpened(OFFER, List.of(), "no qemu-storage-daemon"));
         assertThat(outcome(b))
-                .isEqualTo(new SagaInput.HandedOver(
-                        false, "b cannot receive mirrored writes: no qemu-storage-daemon"));
+                .isEqualTo(new SagaInput.HandedOver(false, "b cannot receive mirrored writes: no qemu-storage-daemon"));
         assertThat(b.memory.handOver().permit()).isEqualTo(Claim.NONE);
         for (OneMember other : List.of(
                 undoing().on(new Input.SagaWantsHandOver("files-2", released())),
@@ -235,11 +234,12 @@ class HandingOverTest {
         b.on(new Input.Proved(OFFER, false));
         assertThat(b.told("files-2")).isEmpty();
         assertThat(b.answer())
-                .satisfies(Says.answer(ExitCode.NEEDS_ATTENTION, "permit for a expired", "b is not serving", "sfo resolve files"));
-        assertThat(b.waitsFor())
-                .contains("whether a took over", "sfo resolve files");
+                .satisfies(Says.answer(
+                        ExitCode.NEEDS_ATTENTION, "permit for a expired", "b is not serving", "sfo resolve files"));
+        assertThat(b.waitsFor()).contains("whether a took over", "sfo resolve files");
         b.on(new Input.Proved(OFFER, true));
-        assertThat(outcome(b)).isEqualTo(new SagaInput.HandedOver(false, "the handover permit expired, and a is confirmed down"));
+        assertThat(outcome(b))
+                .isEqualTo(new SagaInput.HandedOver(false, "the handover permit expired, and a is confirmed down"));
         assertThat(b.waitsFor()).isEmpty();
         assertThat(b.memory.handOver().permit())
                 .as("until the higher claim is stored nobody is confirmed under it")
@@ -293,7 +293,8 @@ class HandingOverTest {
         b.hears(new GroupMessage.Acknowledge("w", "files", back, OFFER));
         assertThat(b.told("files-2")).isEmpty();
         b.hears(new GroupMessage.Acknowledge("w", "files", back, back));
-        assertThat(outcome(b)).isEqualTo(new SagaInput.HandedOver(false, "the handover permit expired, and a is confirmed down"));
+        assertThat(outcome(b))
+                .isEqualTo(new SagaInput.HandedOver(false, "the handover permit expired, and a is confirmed down"));
         b.ended("files-2", ended(false));
         assertThat(b.state.claim()).isEqualTo(back);
     }
@@ -316,7 +317,8 @@ class HandingOverTest {
         assertThat(outcome(giving().hears(Sample.serving("a", OFFER))))
                 .isEqualTo(new SagaInput.HandedOver(true, "a is serving the group"));
         assertThat(outcome(giving().hears(Sample.standingBy("a", claim(4, "b")))))
-                .isEqualTo(new SagaInput.HandedOver(false, "a did not take over; for the cause, on a, run: sfo history files"));
+                .isEqualTo(new SagaInput.HandedOver(
+                        false, "a did not take over; for the cause, on a, run: sfo history files"));
         assertThat(giving().hears(Sample.busy("a", OFFER)).told("files-2")).isEmpty();
         assertThat(giving().hears(Sample.busy("a", claim(4, "b"))).told("files-2"))
                 .as("it may have opened, and be on its way to release")
@@ -400,7 +402,7 @@ class HandingOverTest {
         OneMember served = b.ended("files-5", OneMember.over(again, Outcome.DONE, ""));
         assertThat(served.answer())
                 .extracting(Answer::exit, Answer::text)
-                .containsExactly(ExitCode.ROLLED_BACK, "the undo did not come about; b serves group files again");
+                .containsExactly(ExitCode.ROLLED_BACK, "the undo failed; b serves group files again");
         assertThat(served.state.servingSaga()).contains("files-5");
     }
 
@@ -439,8 +441,7 @@ class HandingOverTest {
         assertThat(b.at(b.millis + 9_999).tick().answered()).isEmpty();
         b.at(b.millis + 1).tick();
         assertThat(b.answer().exit()).isEqualTo(ExitCode.NEEDS_ATTENTION);
-        assertThat(b.answer().text())
-                .contains("undo failed: why", "sfo members", "sfo resume files");
+        assertThat(b.answer().text()).contains("undo failed: why", "sfo members", "sfo resume files");
         assertThat(b.orders()).isEmpty();
     }
 
@@ -453,7 +454,8 @@ class HandingOverTest {
         assertThat(b.state.claim()).isEqualTo(claim(7, "c"));
         assertThat(b.orders()).isEmpty();
         assertThat(b.answer())
-                .satisfies(Says.answer(ExitCode.NEEDS_ATTENTION, "undo failed", claim(7, "c").tag(), "sfo status files"));
+                .satisfies(Says.answer(
+                        ExitCode.NEEDS_ATTENTION, "undo failed", claim(7, "c").tag(), "sfo status files"));
     }
 
     @Test

@@ -308,7 +308,8 @@ class HearingTest {
         assertThat(a.events())
                 .contains(
                         new GroupEvent.ClaimKnown(6, B2, "reported by b", NOON),
-                        new GroupEvent.OperationReopened(7, "files-1", "group files is now claimed by " + B2.tag(), NOON));
+                        new GroupEvent.OperationReopened(
+                                7, "files-1", "group files is now claimed by " + B2.tag(), NOON));
         SagaInput release = new SagaInput.Release("group files is now claimed by " + B2.tag());
         assertThat(a.told("files-1")).contains(release);
         a.hears(Sample.serving("b", B2));

@@ -409,8 +409,7 @@ class LeasingTest {
     void onlyAPausedHolderSaysSo() {
         OneMember a = holder().at(1_500).hears(heardAt(1_000));
         assertThat(a.at(5_999).waitsFor()).isEmpty();
-        assertThat(a.at(6_000).waitsFor())
-                .startsWith("paused").contains("lease has expired", "sfo members");
+        assertThat(a.at(6_000).waitsFor()).startsWith("paused").contains("lease has expired", "sfo members");
         assertThat(OneMember.of("b", LEASED, A1).at(60_000).waitsFor()).isEmpty();
         assertThat(OneMember.serving("a", Sample.group(), A1).at(60_000).waitsFor())
                 .isEmpty();
@@ -421,7 +420,8 @@ class LeasingTest {
         OneMember b = OneMember.of("b", LEASED, A1).at(60_000).wants(OneMember.failover());
         b.proved(OneMember.failover(), "a");
         assertThat(b.answer().reasons())
-                .satisfiesExactly(Says.reason("LEASE-UNKNOWN", Reason.Weight.BLOCKS, A1.tag(), "sfo failover files --override"));
+                .satisfiesExactly(
+                        Says.reason("LEASE-UNKNOWN", Reason.Weight.BLOCKS, A1.tag(), "sfo failover files --override"));
     }
 
     @Test

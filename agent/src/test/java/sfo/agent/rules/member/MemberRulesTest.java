@@ -273,8 +273,7 @@ class MemberRulesTest {
                 decide(serving, Memory.fresh(0), 0, new Input.SagaLooked("files-2", List.of("volume tank: gone")));
         Decision down = decide(serving, broken.memory(), 10, new Input.Wanted("w", resume));
         assertThat(down.acts())
-                .contains(new Act.Saga(
-                        "files-2", new SagaOrder.Say(new SagaInput.Release("stopped for a restart"))));
+                .contains(new Act.Saga("files-2", new SagaOrder.Say(new SagaInput.Release("stopped for a restart"))));
         GroupState going = after(serving, down);
         assertThat(going.openOperation()).contains("files-2");
 
@@ -468,7 +467,8 @@ class MemberRulesTest {
         Decision lost = new Decision(Memory.fresh(0), List.of(), List.of(done, new Act.TellStanding(), mirror));
         Member b = OneMember.of("b", Sample.group(), Sample.claim(1, "a")).me;
         Answer where = Answer.of(
-                ExitCode.NEEDS_ATTENTION, "the journal could not be written; to check the result of the operation, run: sfo status files");
+                ExitCode.NEEDS_ATTENTION,
+                "the journal could not be written; to check the result of the operation, run: sfo status files");
         assertThat(MemberRules.unsaid(b, lost)).containsExactly(new Act.Reply("w", where), new Act.Reply("m", where));
     }
 }

@@ -56,8 +56,7 @@ class ResumingTest {
     @Test
     void aConfirmedHolderServesUnderItsClaim() {
         OneMember a = back();
-        assertThat(a.waitsFor())
-                .contains("another member to confirm", "sfo resume files");
+        assertThat(a.waitsFor()).contains("another member to confirm", "sfo resume files");
         a.hears(a.standsBy("b"));
         assertThat(a.opened().saga()).as("a second saga of that generation").isEqualTo("files-1.2");
         SagaOrder.Open open = a.opened().order();
@@ -79,8 +78,7 @@ class ResumingTest {
             assertThat(a.opened().saga()).isEqualTo(saga);
             a.ended(saga, OneMember.over(a.saga(saga, Kind.RESUME, "a"), Outcome.UNDONE, "no disk"));
             assertThat(a.answered()).as("nobody asked").isEmpty();
-            assertThat(a.waitsFor())
-                    .contains("failed resume: no disk", "sfo resume files");
+            assertThat(a.waitsFor()).contains("failed resume: no disk", "sfo resume files");
             a.at(a.millis + waits[i] * 1_000 - 1).hears(a.standsBy("b"));
             assertThat(a.orders()).as("%d s are not over", waits[i]).isEmpty();
             a.at(a.millis + 1);
@@ -117,8 +115,7 @@ class ResumingTest {
         a.ended("files-1.2", OneMember.over(a.saga("files-1.2", Kind.RESUME, "a"), Outcome.UNDONE, "no disk"));
         a.at(20_000).hears(hasWritesOfItsOwn(a.standsBy("b").heard()));
         assertThat(a.orders()).as("it is not tried again").isEmpty();
-        assertThat(a.waitsFor())
-                .contains("b has writes that a never received", "sfo resume files");
+        assertThat(a.waitsFor()).contains("b has writes that a never received", "sfo resume files");
         OneMember serves = OneMember.serving("a", GROUP, A1);
         serves.hears(hasWritesOfItsOwn(Map.of()));
         assertThat(serves.waitsFor()).as("it serves").isEmpty();
@@ -148,7 +145,8 @@ class ResumingTest {
 
         assertThat(OneMember.serving("a", GROUP, A1).wants(RESUME).answer())
                 .satisfies(Says.answer(ExitCode.REFUSED, "a is already serving"));
-        assertThat(OneMember.of("b", GROUP, A1).wants(RESUME).answer()).satisfies(Says.refusedFor("WRONG-APPLIANCE", "appliance a"));
+        assertThat(OneMember.of("b", GROUP, A1).wants(RESUME).answer())
+                .satisfies(Says.refusedFor("WRONG-APPLIANCE", "appliance a"));
     }
 
     @Test
@@ -319,8 +317,7 @@ class ResumingTest {
                 .contains(
                         new GroupEvent.ClaimKnown(5, b.state.claim(), "rollback: the operation never started", NOON),
                         new GroupEvent.OperationEnded(6, "files-2", "never started", NOON));
-        assertThat(b.answer())
-                .satisfies(Says.answer(ExitCode.ROLLED_BACK, "journal", "No changes were made"));
+        assertThat(b.answer()).satisfies(Says.answer(ExitCode.ROLLED_BACK, "journal", "No changes were made"));
     }
 
     @Test
@@ -331,7 +328,10 @@ class ResumingTest {
         b.on(new Input.SagaNeverOpened("files-2"));
         assertThat(b.events()).isEmpty();
         assertThat(b.acts())
-                .singleElement().isInstanceOf(Act.Warn.class).asString().contains("repaired journal", "files-2");
+                .singleElement()
+                .isInstanceOf(Act.Warn.class)
+                .asString()
+                .contains("repaired journal", "files-2");
     }
 
     // --- operators' wishes that meet one another, or a journal that fails
@@ -345,15 +345,13 @@ class ResumingTest {
         OneMember stuck = OneMember.of("b", GROUP, B2)
                 .stored(n -> new GroupEvent.OperationOpened(n, "files-2", Optional.of("a"), NOON))
                 .wants(RESUME);
-        assertThat(stuck.answer())
-                .satisfies(Says.answer(ExitCode.BUSY, "files: files-2", "sfo status files"));
+        assertThat(stuck.answer()).satisfies(Says.answer(ExitCode.BUSY, "files: files-2", "sfo status files"));
     }
 
     @Test
     void whoWaitsForWhatTheJournalDidNotTakeIsAnswered() {
         OneMember b = OneMember.of("b", GROUP, A1).wants(OneMember.failover()).on(new Input.JournalRead());
-        assertThat(b.answer())
-                .satisfies(Says.answer(ExitCode.ROLLED_BACK, "journal", "No changes were made"));
+        assertThat(b.answer()).satisfies(Says.answer(ExitCode.ROLLED_BACK, "journal", "No changes were made"));
         assertThat(b.memory.operation()).isEmpty();
 
         OneMember carried = OneMember.of("b", GROUP, A1).wants(OneMember.failover());
@@ -367,8 +365,7 @@ class ResumingTest {
         OneMember changes = OneMember.serving("a", GROUP, A1)
                 .wants(new Wish.Change(d -> d.withShares(List.of()), "", OneMember.ROOT))
                 .on(new Input.JournalRead());
-        assertThat(changes.answer())
-                .satisfies(Says.answer(ExitCode.NEEDS_ATTENTION, "journal", "partly in effect"));
+        assertThat(changes.answer()).satisfies(Says.answer(ExitCode.NEEDS_ATTENTION, "journal", "partly in effect"));
     }
 
     @Test

@@ -70,14 +70,12 @@ class UndoingTest {
     void anUndoWaitsForWhatIsCopiedAsLongAsThatTakes() {
         OneMember b = b(Sync.SYNCING).hears(said(home(Sync.INCONSISTENT, "1"))).wants(UNDO);
         String behind = "volume tank is SYNCING, 5 MiB behind";
-        assertThat(b.shown())
-                .containsExactly(new Progress("undo", "resync", "Resync a", "running", 0, behind));
+        assertThat(b.shown()).containsExactly(new Progress("undo", "resync", "Resync a", "running", 0, behind));
         for (int seconds = 1; seconds < 100; seconds++) {
             b.at(seconds * 1_000L).hears(said(home(Sync.INCONSISTENT, "1")));
             assertThat(b.tick().answered()).isEmpty();
         }
-        assertThat(b.shown())
-                .containsExactly(new Progress("undo", "resync", "Resync a", "running", 0, behind));
+        assertThat(b.shown()).containsExactly(new Progress("undo", "resync", "Resync a", "running", 0, behind));
         b.on(new Input.Mirrors(List.of(mine(Sync.REPLICATING))));
         assertThat(b.told("files-2")).as("home has not said so yet").isEmpty();
         b.hears(said(home(Sync.REPLICATING, ""))).at(101_000).tick();
@@ -98,7 +96,12 @@ class UndoingTest {
         }
         b.at(20_500).hears(said(home(Sync.LOST, ""))).tick();
         assertThat(b.answer())
-                .satisfies(Says.answer(ExitCode.REFUSED, "resync to a", "20 s", "tank is SOLO, 5 MiB behind (copies)", "b is still serving"));
+                .satisfies(Says.answer(
+                        ExitCode.REFUSED,
+                        "resync to a",
+                        "20 s",
+                        "tank is SOLO, 5 MiB behind (copies)",
+                        "b is still serving"));
         assertThat(b.acts(Act.AcceptLoss.class)).containsExactly(new Act.AcceptLoss(false));
         assertThat(b.memory.operation()).isEmpty();
         assertThat(b.events()).isEmpty();
@@ -169,7 +172,8 @@ class UndoingTest {
 
     @Test
     void anUndoIsTypedOnTheSurvivorAndOnlyAwayFromHome() {
-        assertThat(OneMember.of("b", GROUP, claim(1, "a")).wants(UNDO).answer()).satisfies(Says.refusedFor("WRONG-APPLIANCE", "appliance a"));
+        assertThat(OneMember.of("b", GROUP, claim(1, "a")).wants(UNDO).answer())
+                .satisfies(Says.refusedFor("WRONG-APPLIANCE", "appliance a"));
         assertThat(OneMember.serving("a", GROUP, claim(1, "a")).wants(UNDO).answer())
                 .isEqualTo(Answer.refused("there is nothing to undo: a is the home of group files", List.of()));
     }
