@@ -127,7 +127,7 @@ record StatusPage(Views.StatusView status, Optional<List<Views.BackupView>> back
             return state;
         }
         String summary;
-        if (volume.shared().isPresent()) {
+        if (!volume.kind().hasReplica()) {
             summary = "shared disk";
         } else if (volume.bySnapshots()) {
             summary = "replicated by snapshots"

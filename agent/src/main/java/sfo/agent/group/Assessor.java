@@ -215,12 +215,11 @@ final class Assessor {
         Map<String, String> pools = new HashMap<>();
         for (Volume volume : group.volumes()) {
             travels.add(around.host().mountPoint(group.name(), volume.name()).toString());
-            volume.drbd().or(volume::shared).ifPresent(travels::add);
+            volume.kind().hostName().ifPresent(travels::add);
             if (volume.hasPool()) {
                 pools.put(
                         volume.pool(group.name()),
-                        volume.shared()
-                                .or(() -> volume.drbd().map("/dev/drbd/by-res/"::concat))
+                        volume.kind().commonDevice()
                                 .orElse(volume.backing().getOrDefault(around.self(), "")));
             }
         }
@@ -276,7 +275,7 @@ final class Assessor {
     CompletionStage<Boolean> isDead(
             GroupDefinition group, String from, Supplier<Optional<Sign>> lastSign, List<EvidenceView> evidence) {
         List<Volume> shared = group.volumes().stream()
-                .filter(volume -> volume.shared().isPresent())
+                .filter(volume -> !volume.kind().hasReplica())
                 .toList();
         return prove(group, from, lastSign, evidence)
                 .thenCombine(

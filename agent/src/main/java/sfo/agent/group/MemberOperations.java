@@ -61,7 +61,7 @@ final class MemberOperations {
             GroupViews.Known s, GroupDefinition after, Requests.MembersChange c, Operator by, Consumer<Progress> news) {
         List<Volume> moving = c.in().isPresent() ? after.volumes() : List.of();
         List<Volume> mirrored = moving.stream()
-                .filter(v -> v.shared().isEmpty() && !s.state().unmirrored().contains(v.name()))
+                .filter(v -> v.kind().hasReplica() && !s.state().unmirrored().contains(v.name()))
                 .toList();
         if (!moving.isEmpty()) {
             news.accept(new Progress(

@@ -1,4 +1,5 @@
 package sfo.agent.group;
+import sfo.protocol.model.VolumeKind;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -73,7 +74,7 @@ final class MemberRebuild {
                         boolean lost = !ReplicaRules.unusable(List.of(volume), known.replicas())
                                         .isEmpty()
                                 || c.backing().containsKey(volume.name());
-                        if (lost && volume.common().isEmpty() && volume.onLinkLoss() == Volume.LinkLoss.BLOCK) {
+                        if (lost && volume.kind() instanceof VolumeKind.BuiltIn && volume.onLinkLoss() == Volume.LinkLoss.BLOCK) {
                             part.host().mirror().distrust(c.group(), volume, Call.within(LIMIT));
                         }
                     }

@@ -59,7 +59,7 @@ final class Sides {
     }
 
     boolean comparable(String group, Volume volume) throws HostException {
-        return volume.shared().isEmpty() && !volume.bySnapshots() && SidesRules.comparable(state(group, volume));
+        return volume.kind().mirrorsBlocks() && SidesRules.comparable(state(group, volume));
     }
 
     private MirrorState state(String group, Volume volume) throws HostException {

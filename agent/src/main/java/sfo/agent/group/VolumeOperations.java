@@ -1,4 +1,5 @@
 package sfo.agent.group;
+import sfo.protocol.model.VolumeKind;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -179,19 +180,19 @@ final class VolumeOperations {
                                         .map(Volume::name)
                                         .toList()));
             }
-            if (verb != Requests.VolumeVerb.DESTROY && volume.get().shared().isPresent()) {
+            if (verb != Requests.VolumeVerb.DESTROY && !volume.get().kind().hasReplica()) {
                 return CompletableFuture.completedFuture(Answer.of(
                         ExitCode.USAGE,
                         "volume " + name + " has no mirror: it is on "
                                 + volume.get().shared().get() + ", which is shared by all members"));
             }
-            if (verb == Requests.VolumeVerb.RESYNC && volume.get().bySnapshots()) {
+            if (verb == Requests.VolumeVerb.RESYNC && volume.get().kind() instanceof VolumeKind.BySnapshots pool) {
                 return CompletableFuture.completedFuture(Answer.of(
                         ExitCode.USAGE,
                         "volume " + name
                                 + " is replicated by snapshots, and its file system has its own checksums, so there is"
                                 + " nothing to compare. To check its disks for damage, run: "
-                                + scrub(volume.get())));
+                                + pool.scrubCommand()));
             }
             List<Reason> unusable = ReplicaRules.unusable(List.of(volume.get()), s.replicas());
             if (verb == Requests.VolumeVerb.RESYNC && !unusable.isEmpty()) {
@@ -205,12 +206,6 @@ final class VolumeOperations {
                 case RESYNC -> resync(group, volume.get());
             };
         });
-    }
-
-    private static String scrub(Volume volume) {
-        return volume.dataset()
-                .map(dataset -> "zpool scrub " + dataset.substring(0, dataset.indexOf('/')))
-                .orElseGet(() -> "btrfs scrub start " + volume.subvolume().orElseThrow());
     }
 
     /** It is mirrored in the end, whatever becomes of that. */

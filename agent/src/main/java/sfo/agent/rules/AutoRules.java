@@ -1,4 +1,5 @@
 package sfo.agent.rules;
+import sfo.protocol.model.VolumeKind;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -70,7 +71,7 @@ public final class AutoRules {
     /** File systems that have what it takes; our own mirror takes snapshots of any. */
     private static List<FileSystem> able(AutoService service, Volume volume) {
         return switch (service.kind()) {
-            case SNAP -> volume.common().isEmpty() ? List.of(FileSystem.values()) : OWN_CHECKSUMS;
+            case SNAP -> volume.kind() instanceof VolumeKind.BuiltIn ? List.of(FileSystem.values()) : OWN_CHECKSUMS;
             case SCRUB -> List.of(FileSystem.values());
             case SYNC, TIER ->
                 switch (Destination.parse(service.destination()).kind()) {

@@ -1,4 +1,5 @@
 package sfo.agent.rules;
+import sfo.protocol.model.VolumeKind;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -282,7 +283,7 @@ public final class DefinitionRules {
                     "an appliance that is not a witness; first run: sfo group set " + d.name() + " --no-witness " + in);
         }
         String mirrored = d.volumes().stream()
-                .filter(volume -> volume.shared().isEmpty())
+                .filter(volume -> volume.kind().hasReplica())
                 .map(Volume::name)
                 .collect(Collectors.joining(", "));
         if (c.out().isEmpty() && !mirrored.isEmpty()) {
@@ -456,7 +457,7 @@ public final class DefinitionRules {
         if (d.volume(n.name()).isPresent()) {
             throw new Invalid("volume", n.name(), "a name that is not already in use in group " + d.name());
         }
-        boolean mirrored = n.backing().values().stream().noneMatch(below -> below.startsWith(Volume.SHARED));
+        boolean mirrored = VolumeKind.of(n.backing().values()).hasReplica();
         if (mirrored && d.members().size() > 2) {
             // the third would have no replica, and might be the home
             throw new Invalid(

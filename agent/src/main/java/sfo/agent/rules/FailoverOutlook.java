@@ -45,7 +45,7 @@ public final class FailoverOutlook {
             return "not ready: " + blockers;
         }
         List<Volume> replicated = group.definition().volumes().stream()
-                .filter(volume -> volume.shared().isEmpty())
+                .filter(volume -> volume.kind().hasReplica())
                 .toList();
         for (Volume volume : replicated) {
             if (sync(group, volume).filter(UNUSABLE::contains).isPresent()) {

@@ -147,7 +147,7 @@ public final class Planner {
                 List.of(),
                 30_000);
         for (Target target : in.targets()) {
-            if (target.volume().equals(volume.name()) && volume.shared().isEmpty()) {
+            if (target.volume().equals(volume.name()) && volume.kind().hasReplica()) {
                 last = add(
                         steps,
                         "storage.mirror." + volume.name(),

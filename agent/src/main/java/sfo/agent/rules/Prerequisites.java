@@ -48,19 +48,12 @@ public final class Prerequisites {
         return switch (plugin) {
             case "GroupHost", "FreeAddress", "ClosedInterface", "RaisedInterface", "OpenInterface" -> true;
             case "IsolationLease" -> group.lease().isPresent();
-            case "PrimaryVolume", "MirroredVolume" ->
-                hasVolume(group, v -> v.common().isEmpty());
             case "CheckedFileSystem" -> hasVolume(group, v -> v.mirrorsAsynchronously() && !v.hasPool());
             case "MountedVolume" -> hasVolume(group, v -> !v.hasPool());
             case "ImportedPool" -> hasVolume(group, Volume::hasPool);
             case Volume.EXT4_PLUGIN -> hasVolume(group, v -> v.fileSystem() == Volume.FileSystem.EXT4);
             case Volume.XFS_PLUGIN -> hasVolume(group, v -> v.fileSystem() == Volume.FileSystem.XFS);
             case Volume.BTRFS_TOOLS_PLUGIN -> hasVolume(group, v -> v.fileSystem() == Volume.FileSystem.BTRFS);
-            case Volume.DRBD_PLUGIN -> hasVolume(group, v -> v.drbd().isPresent());
-            case Volume.BTRFS_PLUGIN -> hasVolume(group, v -> v.subvolume().isPresent());
-            case Volume.ZFS_PLUGIN -> hasVolume(group, v -> v.dataset().isPresent());
-            case Volume.RESERVATIONS_PLUGIN -> group.sharedVolume().isPresent();
-            case Volume.SESSIONS_PLUGIN -> hasVolume(group, Volume::isLun);
             case "SmbServer" -> hasShare(group, Share.Protocol.SMB);
             case "NfsServer" ->
                 hasShare(group, Share.Protocol.NFS) && !group.byKernel().contains(KernelServer.NFS);
@@ -71,7 +64,7 @@ public final class Prerequisites {
             case "AnsweringTargets" -> !group.targets().isEmpty();
             case "AutoServices" -> !group.services().isEmpty();
             case AutoService.COPYING -> group.services().stream().anyMatch(Prerequisites::usesRsync);
-            default -> false;
+            default -> hasVolume(group, v -> v.kind().plugins().contains(plugin));
         };
     }
 

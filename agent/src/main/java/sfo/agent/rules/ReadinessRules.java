@@ -141,7 +141,7 @@ public final class ReadinessRules {
             return List.of(new Reason(
                     "MIRROR-MISSING", Weight.BLOCKS, "this appliance has no record of volume " + volume.name(), check));
         }
-        if (volume.shared().isPresent() && state.sync() != Sync.FAILED && !ReplicaRules.isMissing(state)) {
+        if (!volume.kind().hasReplica() && state.sync() != Sync.FAILED && !ReplicaRules.isMissing(state)) {
             return List.of(); // one disk, which is never behind
         }
         boolean bySnapshots = volume.bySnapshots();
@@ -171,7 +171,7 @@ public final class ReadinessRules {
         Map<String, Instant> ends = new TreeMap<>();
         for (Volume volume : in.group().volumes()) {
             MirrorState state = in.mirrors().get(volume.name());
-            if (state != null && volume.shared().isEmpty() && !volume.bySnapshots()) {
+            if (state != null && volume.kind().mirrorsBlocks()) {
                 end(in, state).ifPresent(end -> ends.put(volume.name(), end));
             }
         }

@@ -1,4 +1,5 @@
 package sfo.agent.rules;
+import sfo.protocol.model.VolumeKind;
 
 import java.util.List;
 import java.util.Map;
@@ -99,7 +100,7 @@ public final class ReplicaRules {
     /** Whether the first release could destroy data as this member: it overwrites any device, and trusts an asynchronous replica. */
     public static boolean needsSafeguards(Volume volume, String member) {
         return volume.mirrorsAsynchronously()
-                || (volume.common().isEmpty()
+                || (volume.kind() instanceof VolumeKind.BuiltIn
                         && !volume.backing().getOrDefault(member, "").isEmpty());
     }
 }

@@ -34,7 +34,7 @@ public final class NetworkChecks {
             found.addAll(gateways(slot, call));
         }
         boolean replicates =
-                group.volumes().stream().anyMatch(volume -> volume.shared().isEmpty());
+                group.volumes().stream().anyMatch(volume -> volume.kind().hasReplica());
         for (Settings.Peer peer : settings.peers()) {
             if (replicates && group.members().contains(peer.appliance())) {
                 PathMtu.fault(exec, Namespace.OWN, Cidr.literal("mirror-address", peer.mirrorAddress()), call)

@@ -1,4 +1,5 @@
 package sfo.ops.volume;
+import sfo.protocol.model.VolumeKind;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -35,24 +36,31 @@ public final class MirrorKinds implements Mirror {
         this.snapshots = snapshots;
     }
 
-    private Mirror of(Volume volume) {
-        if (volume.bySnapshots()) {
-            return snapshots;
-        }
-        return volume.drbd().isPresent() ? drbd : volume.shared().isPresent() ? shared : own;
+    /** A kind's back end, and where it presents a primary volume of a group. */
+    private record BackEnd(Mirror mirror, Function<String, Path> disk) {}
+
+    private BackEnd backEnd(Volume volume) {
+        return volume.kind().accept(new VolumeKind.Visitor<>() {
+            @Override public BackEnd builtIn(VolumeKind.BuiltIn kind) { return new BackEnd(own, group -> own.disk(group, volume.name())); }
+
+            @Override public BackEnd drbd(VolumeKind.Drbd kind) {
+                return new BackEnd(drbd, group -> drbd.disk(group, volume.name()).orElseGet(() -> own.disk(group, volume.name())));
+            }
+
+            @Override public BackEnd sharedDisk(VolumeKind.SharedDisk kind) { return new BackEnd(shared, group -> Path.of(kind.device())); }
+
+            @Override public BackEnd subvolume(VolumeKind.Subvolume kind) { return bySnapshots(); }
+
+            @Override public BackEnd dataset(VolumeKind.Dataset kind) { return bySnapshots(); }
+
+            private BackEnd bySnapshots() { return new BackEnd(snapshots, group -> snapshots.path(group, volume)); }
+        });
     }
 
-    /** The file, device or folder that is the volume while it is primary. */
-    public Path disk(String group, Volume volume) {
-        if (volume.bySnapshots()) {
-            return snapshots.of(group, volume).path();
-        }
-        if (volume.shared().isPresent()) {
-            return SharedDisk.device(volume);
-        }
-        Optional<Path> resource = volume.drbd().isPresent() ? drbd.disk(group, volume.name()) : Optional.empty();
-        return resource.orElseGet(() -> own.disk(group, volume.name()));
-    }
+    private Mirror of(Volume volume) { return backEnd(volume).mirror(); }
+
+    /** The file, device or directory that holds the volume while it is primary. */
+    public Path disk(String group, Volume volume) { return backEnd(volume).disk().apply(group); }
 
     @Override
     public Adapter<Resource.PrimaryVolume> primary() {

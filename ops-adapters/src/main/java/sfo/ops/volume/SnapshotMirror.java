@@ -100,6 +100,9 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
                 new SubvolumeIdentity(data.resolve(group).resolve(volume.name() + ".subvolume")));
     }
 
+    /** The directory that holds the volume while it is primary. */
+    public Path path(String group, Volume volume) { return of(group, volume).path(); }
+
     private void look(String name, SnapshotSide side) {
         boolean changed = false;
         @Nullable SnapshotSender sender;

@@ -101,7 +101,7 @@ public record GroupDefinition(
 
     /** One of its volumes that is on a disk which every member reaches: then who is silent is not known to be harmless. */
     public Optional<Volume> sharedVolume() {
-        return volumes.stream().filter(volume -> volume.shared().isPresent()).findFirst();
+        return volumes.stream().filter(volume -> !volume.kind().hasReplica()).findFirst();
     }
 
     public Terms terms() {

@@ -81,8 +81,7 @@ public record Volume(
 
     public Volume {
         Names.name("volume", name);
-        boolean sized =
-                backing.values().stream().noneMatch(below -> below.startsWith(SUBVOLUME) || below.startsWith(DATASET));
+        boolean sized = !(VolumeKind.of(backing.values()) instanceof VolumeKind.BySnapshots);
         if (sized && bytes < 16L << 20) {
             throw new Invalid("size", bytes, "at least 16 MiB");
         }
@@ -101,6 +100,8 @@ public record Volume(
         return on(kept);
     }
 
+    public VolumeKind kind() { return VolumeKind.of(backing.values()); }
+
     /** The same, on this backing. */
     public Volume on(Map<String, String> other) {
         return new Volume(name, bytes, fileSystem, mode, onLinkLoss, port, Map.copyOf(other));
@@ -108,7 +109,7 @@ public record Volume(
 
     /** The DRBD resource that it is, the same on each member: then DRBD mirrors it; otherwise we do. */
     public Optional<String> drbd() {
-        return after(DRBD);
+        return kind() instanceof VolumeKind.Drbd kind ? Optional.of(kind.resource()) : Optional.empty();
     }
 
     /**
@@ -116,13 +117,13 @@ public record Volume(
      * and nothing but its own reservations, or their power, keeps the others from writing to it.
      */
     public Optional<String> shared() {
-        return after(SHARED);
+        return kind() instanceof VolumeKind.SharedDisk kind ? Optional.of(kind.device()) : Optional.empty();
     }
 
     /** Whether its shared device is named as udev names a LUN that is reached by iSCSI: then members log in to its target. */
     @JsonIgnore
     public boolean isLun() {
-        return shared().filter(device -> device.startsWith(LUN)).isPresent();
+        return kind() instanceof VolumeKind.SharedDisk disk && disk.isLun();
     }
 
     /**
@@ -130,7 +131,7 @@ public record Volume(
      * to the other side every now and then: what was written after the last one is lost with the primary.
      */
     public Optional<String> subvolume() {
-        return after(SUBVOLUME);
+        return kind() instanceof VolumeKind.Subvolume kind ? Optional.of(kind.path()) : Optional.empty();
     }
 
     /**
@@ -138,32 +139,22 @@ public record Volume(
      * {@link #subvolume} is.
      */
     public Optional<String> dataset() {
-        return after(DATASET);
+        return kind() instanceof VolumeKind.Dataset kind ? Optional.of(kind.name()) : Optional.empty();
     }
 
     /** Whether snapshots of it are sent to the other side, every now and then: a replica is always somewhat behind. */
     public boolean bySnapshots() {
-        return subvolume().isPresent() || dataset().isPresent();
+        return kind() instanceof VolumeKind.BySnapshots;
     }
 
     /** Whether the built-in mirror copies it in the background, so that the replica is not crash-consistent. */
     public boolean mirrorsAsynchronously() {
-        return mode == Mode.ASYNCHRONOUS && common().isEmpty();
+        return mode == Mode.ASYNCHRONOUS && kind() instanceof VolumeKind.BuiltIn;
     }
 
     /** The backing that every member has alike; empty where each has one of its own. */
     public Optional<String> common() {
-        return drbd().map(DRBD::concat)
-                .or(() -> shared().map(SHARED::concat))
-                .or(() -> subvolume().map(SUBVOLUME::concat))
-                .or(() -> dataset().map(DATASET::concat));
-    }
-
-    private Optional<String> after(String kind) {
-        return backing.values().stream()
-                .filter(below -> below.startsWith(kind))
-                .map(below -> below.substring(kind.length()))
-                .findFirst();
+        return kind().commonBacking();
     }
 
     /** Whether it is a ZFS pool, which is imported where the volume is served. */
