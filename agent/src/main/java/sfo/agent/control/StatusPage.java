@@ -1,4 +1,5 @@
 package sfo.agent.control;
+import sfo.agent.rules.SkipRules;
 
 import java.time.Instant;
 import java.util.ArrayList;
@@ -23,7 +24,7 @@ import sfo.protocol.model.Volume;
  * @param backups all known config backups; empty if the list could not be read in time
  */
 record StatusPage(Views.StatusView status, Optional<List<Views.BackupView>> backups, boolean verbose, Instant now) {
-    private static final Set<String> OUTAGES = Set.of("NOT-SERVED", GroupViews.OFFLINE);
+    private static final Set<String> OUTAGES = Set.of("NOT-SERVED", SkipRules.OFFLINE);
     private static final Pattern CLAIM_ID = Pattern.compile("\\b(\\d+-[\\w.-]+)-[0-9a-f]{8}\\b");
     private static final int NAMES_SHOWN = 8;
 

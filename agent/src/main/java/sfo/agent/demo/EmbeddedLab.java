@@ -108,7 +108,7 @@ public final class EmbeddedLab implements Lab {
             throw new IllegalStateException("the agent of " + appliance + " is already running");
         }
         AgentFiles files = files(appliance);
-        List<String> argv = programs.agent(Tethered.class.getName(), files.settings(), files.temporary());
+        List<String> argv = programs.agent(Programs.TETHERED_AGENT, files.settings(), files.temporary());
         Process agent = Programs.start(argv, Map.of(), files.log());
         folder.owns(agent.toHandle());
         agents.put(appliance, agent);

@@ -13,6 +13,7 @@ import java.util.stream.Collectors;
 /** Runs the product's own programs with the same JVM and class path as this process. */
 public final class Programs {
     static final String AGENT = "sfo.agent.boot.Main";
+    static final String TETHERED_AGENT = "sfo.agent.demo.Tethered";
     static final String CLIENT = "sfo.protocol.control.Client";
 
     /** In the launcher's order. */

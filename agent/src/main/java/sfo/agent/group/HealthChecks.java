@@ -78,7 +78,7 @@ final class HealthChecks {
                 .thenCompose(this::unusable)
                 .exceptionally(e -> incomplete(MemberOperations.why(e)))
                 .thenApply(found ->
-                        found.stream().noneMatch(reason -> reason.code().equals(GroupViews.OFFLINE))
+                        found.stream().noneMatch(reason -> reason.code().equals(SkipRules.OFFLINE))
                                 ? answer.besides(found)
                                 : new Answer(
                                                 answer.exit(),

@@ -14,9 +14,6 @@ import sfo.protocol.model.Reason;
 
 /** Builds the status view of a group. */
 public final class GroupViews {
-    /** The code of a share, LUN or service that is not served while the rest of its group is. */
-    public static final String OFFLINE = "RESOURCE-OFFLINE";
-
     private GroupViews() {}
 
     /**
@@ -121,7 +118,7 @@ public final class GroupViews {
             return GroupState.STANDING_BY;
         }
         if (!k.state().claim().appliance().equals(definition.home())
-                && reasons.stream().noneMatch(reason -> reason.code().equals(OFFLINE))) {
+                && reasons.stream().noneMatch(reason -> reason.code().equals(SkipRules.OFFLINE))) {
             return GroupState.FAILED_OVER;
         }
         return reasons.isEmpty() ? GroupState.NORMAL : GroupState.DEGRADED;

@@ -32,7 +32,7 @@ public final class PassedChecks {
         NETWORK("network", "NIC-", "MTU-", "PATH-MTU", "GATE", "TAKEN-HERE", "NOT-SERVED"),
         TOOLS("tools", Prerequisites.MISSING, Prerequisites.UPGRADE_NEEDED),
         ACCOUNTS("accounts", "ACCOUNT"),
-        SHARES("shares", "NOT-SERVED", GroupViews.OFFLINE, "SHARE-", "NFS-"),
+        SHARES("shares", "NOT-SERVED", SkipRules.OFFLINE, "SHARE-", "NFS-"),
         BOOT("boot settings", ReadinessRules.AT_BOOT),
         CERTIFICATES("certificates", "CERTIFICATE-"),
         QUORUM("quorum", "MEMBER-SILENT", "WITNESS-", "TERMS-CHANGE", "NO-MAJORITY"),

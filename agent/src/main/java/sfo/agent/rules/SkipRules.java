@@ -14,6 +14,9 @@ import sfo.protocol.model.Volume;
 
 /** Leaves the resources named with {@code --skip} out of what is served. Their definitions stay. */
 public final class SkipRules {
+    /** The code of a share, LUN or service that is not served while the rest of its group is. */
+    public static final String OFFLINE = "RESOURCE-OFFLINE";
+
     private static final int LISTED = 20;
 
     private SkipRules() {}
@@ -82,7 +85,7 @@ public final class SkipRules {
         return skipped.stream()
                 .filter(name -> !name.startsWith("fsck:"))
                 .map(name -> new Reason(
-                        GroupViews.OFFLINE,
+                        OFFLINE,
                         Reason.Weight.WARNS,
                         name + " is offline: an operator skipped it",
                         "to serve it again, with a short pause for all clients, run: sfo resume " + group))

@@ -108,14 +108,13 @@ record Backing(Path path, Volume volume) {
         }
     }
 
-    /** What a core daemon needs to know of it. */
-    List<String> arguments() throws HostException {
+    /** Throws unless the backing exists and nothing else is using it. */
+    void needOpenable() throws HostException {
         if (!Files.exists(path)) {
             throw new HostException(
                     "the backing storage of volume " + volume.name() + ", " + path + ", does not exist");
         }
         needFree();
-        return Core.arguments(path, isDevice(), isWrittenDirectly(), volume.bytes());
     }
 
     /** Past its mirror nobody may write it, as a distribution does that mounts at boot what its fstab names. */

@@ -132,8 +132,7 @@ final class BackingGuard {
         boolean ours = volume.hasPool()
                 ? found.suits(side.group, volume)
                 : !found.isBlank()
-                        && FileSystems.hasStateDirectory(
-                                exec, backing, side.folder().resolve("probe"), call);
+                        && FileSystems.hasStateDirectory(exec, backing.path(), volume.fileSystem(), side.folder().resolve("probe"), call);
         if (!ours) {
             throw new HostException(path() + " is not the disk of volume " + side.name + ": it holds "
                     + found.describe() + ", which no agent created");

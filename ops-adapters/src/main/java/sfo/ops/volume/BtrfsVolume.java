@@ -47,7 +47,7 @@ final class BtrfsVolume implements SnapshotVolume {
         Path folder = root.resolve(FOLDER);
         try (Stream<Path> all = Files.list(folder)) {
             return all.map(p -> String.valueOf(p.getFileName()))
-                    .filter(name -> !name.equals(Replicated.UNFINISHED))
+                    .filter(name -> !name.equals(SubvolumeTree.UNFINISHED))
                     .sorted()
                     .toList();
         } catch (NoSuchFileException none) {

@@ -52,7 +52,13 @@ final class Core {
         this.keys = keys;
     }
 
-    /**
+    /** The command line of a daemon for this backing, which must exist and be unused. */
+static List<String> arguments(Backing backing) throws HostException {
+backing.needOpenable();
+return arguments(backing.path(), backing.isDevice(), backing.isWrittenDirectly(), backing.volume().bytes());
+}
+
+/**
      * @param direct whether it can be written past this host's cache. One that cannot needs memory for each write, and there may be
      *     none but what waits for it.
      */

@@ -174,7 +174,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                     changed = examine(side, Call.within(LOOK));
                     side.looked = side.file.record();
                 } else if (record.filter(r -> r.sync() == Sync.REPLICATING).isPresent()) {
-                    side.file.alive(QemuMirror.now());
+                    side.file.alive(RecordStamps.now());
                 }
             }
             if (changed) {
@@ -191,7 +191,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         MirrorRecord record = side.file.need();
         MirrorState is = side.state(record, call);
         if (is.sync() == Sync.REPLICATING) {
-            side.file.alive(QemuMirror.now());
+            side.file.alive(RecordStamps.now());
         }
         if (is.sync() == Sync.REPLICATING || (is.role() == Role.PRIMARY && is.sync() != Sync.FAILED)) {
             try {
@@ -209,7 +209,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         side.file.save(
                 is.sync() == Sync.LOST
                         ? record.was(is.role(), Sync.LOST, side.file.lastAlive(record), record.boot())
-                        : record.as(is.role(), is.sync(), stillBehind ? record.since() : QemuMirror.now()));
+                        : record.as(is.role(), is.sync(), stillBehind ? record.since() : RecordStamps.now()));
         return true;
     }
 
@@ -337,7 +337,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
             boolean same = record.role() == Role.SECONDARY
                     && record.claim().equals(claim)
                     && !record.session().isEmpty();
-            String session = same ? record.session() : QemuMirror.newSession();
+            String session = same ? record.session() : RecordStamps.newSession();
             Sync sync = record.role() == Role.PRIMARY ? Sync.LOST : record.sync();
             side.file.save(record.of(volume)
                     .under(claim)
@@ -399,7 +399,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
             if (side.status(volume, call).filter(DrbdStatus::isEqual).isPresent() && record.role() != Role.PRIMARY) {
                 side.file.save(record.under(claim)
                         .linked(link, "", Optional.empty())
-                        .as(Role.SECONDARY, Sync.REPLICATING, QemuMirror.now()));
+                        .as(Role.SECONDARY, Sync.REPLICATING, RecordStamps.now()));
             }
         }
     }

@@ -111,11 +111,11 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
             return next;
         }
         Sync was = record.sync() == Sync.REPLICATING ? Sync.LOST : record.sync();
-        Instant since = QemuMirror.now();
+        Instant since = RecordStamps.now();
         boolean equal = now.isEqual() && now.peerRole().equals("Secondary");
         return next.after(Optional.of(
                         new MirrorRecord.Prior(Role.IDLE, record.claim(), was, record.since(), record.boot())))
-                .linked(equal ? QemuMirror.newSession() : "", "", Optional.empty())
+                .linked(equal ? RecordStamps.newSession() : "", "", Optional.empty())
                 .as(Role.PRIMARY, equal ? Sync.REPLICATING : Sync.SOLO, since);
     }
 
@@ -152,7 +152,7 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
             throws HostException {
         MirrorRecord next = record.linked("", "", Optional.empty()).after(Optional.empty());
         if (equal) {
-            return next.as(Role.IDLE, Sync.CLEAN, QemuMirror.now());
+            return next.as(Role.IDLE, Sync.CLEAN, RecordStamps.now());
         }
         Optional<MirrorRecord.Prior> prior = record.prior();
         if (prior.isPresent() && !served) {

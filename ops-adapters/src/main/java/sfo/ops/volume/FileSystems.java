@@ -84,8 +84,8 @@ final class FileSystems {
     }
 
     /** Looks for {@code .sfo} through a read-only loop device, without replaying the journal. */
-    static boolean hasStateDirectory(Exec exec, Backing backing, Path point, Call call) throws HostException {
-        String options = switch (backing.volume().fileSystem()) {
+    static boolean hasStateDirectory(Exec exec, Path disk, Volume.FileSystem type, Path point, Call call) throws HostException {
+        String options = switch (type) {
             case XFS -> "norecovery,nouuid";
             case BTRFS -> "rescue=nologreplay";
             default -> "noload";
@@ -97,10 +97,10 @@ final class FileSystems {
                         call,
                         "mount",
                         "-t",
-                        backing.volume().fileSystem().name().toLowerCase(Locale.ROOT),
+                        type.name().toLowerCase(Locale.ROOT),
                         "-o",
                         "loop,ro," + options,
-                        backing.path().toString(),
+                        disk.toString(),
                         point.toString());
                 return Files.isDirectory(point.resolve(".sfo"));
             } finally {

@@ -211,7 +211,7 @@ public final class FoundStorage {
             Path path = mount.point().resolve(each);
             try {
                 if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)
-                        && Subvolume.ROOT.equals(Files.getAttribute(path, "unix:ino"))
+                        && SubvolumeTree.ROOT.equals(Files.getAttribute(path, "unix:ino"))
                         && Files.isWritable(path)) {
                     paths.putIfAbsent(Files.getAttribute(path, "unix:dev"), path);
                 }

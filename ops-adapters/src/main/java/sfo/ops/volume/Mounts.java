@@ -1,4 +1,5 @@
 package sfo.ops.volume;
+import sfo.ops.exec.ProcFs;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -39,7 +40,7 @@ final class Mounts {
     static List<Mount> all() throws HostException {
         List<Mount> mounts = new ArrayList<>();
         try {
-            for (String line : table(Path.of("/proc/self")).lines().toList()) {
+            for (String line : ProcFs.mountInfo(Path.of("/proc/self")).lines().toList()) {
                 String[] halves = line.split(" - ", 2);
                 String[] left = halves[0].split(" ", -1);
                 String[] right = halves[1].split(" ", -1);
@@ -51,11 +52,6 @@ final class Mounts {
             throw new HostException("cannot read /proc/self/mountinfo: " + e.getMessage(), e);
         }
         return mounts;
-    }
-
-    /** Names of folders may be no text. */
-    private static String table(Path process) throws IOException {
-        return new String(Files.readAllBytes(process.resolve("mountinfo")), StandardCharsets.UTF_8);
     }
 
     /** By the file system's own options: it may have made itself read-only after an error. */
@@ -159,7 +155,7 @@ final class Mounts {
             }
             if (waited > BUSY_RETRY.toNanos()) {
                 throw new HostException("loop device " + source + " is still in use after unmounting"
-                        + mountedElsewhere(source).orElse("; see: losetup -l"));
+                        + ProcFs.mountedElsewhere(source).orElse("; see: losetup -l"));
             }
             LockSupport.parkNanos(Duration.ofMillis(2).toNanos());
         }
@@ -209,51 +205,13 @@ final class Mounts {
         try (DirectoryStream<Path> processes = Files.newDirectoryStream(Path.of("/proc"), "[0-9]*")) {
             for (Path process : processes) {
                 if (holds(process, real) && counted.test(process)) {
-                    found.add(name(process));
+                    found.add(ProcFs.name(process));
                 }
             }
         } catch (IOException e) {
             found.add("(not all processes could be inspected: " + e.getMessage() + ")");
         }
         return found;
-    }
-
-    /** A process with a mount namespace of its own keeps its copy of a mount, where mounts are not shared with it. */
-    static Optional<String> mountedElsewhere(String source) throws HostException {
-        Map<Path, String> found = new LinkedHashMap<>();
-        try (DirectoryStream<Path> processes = Files.newDirectoryStream(Path.of("/proc"), "[0-9]*")) {
-            for (Path process : processes) {
-                if (mounts(process).contains(" " + source + " ")) {
-                    found.putIfAbsent(target(process.resolve("ns/mnt")), name(process));
-                }
-            }
-        } catch (IOException e) {
-            return Optional.of("; not all processes could be inspected: " + e.getMessage());
-        }
-        return found.isEmpty()
-                ? Optional.empty()
-                : Optional.of(
-                        ": still mounted in the mount namespace of " + String.join(", ", found.values())
-                                + "; stop each listed process, then try again. Processes started after mount --make-rshared / do not keep such a copy of the mount");
-    }
-
-    private static String name(Path process) {
-        String number = "process " + process.getFileName();
-        try {
-            // cut off by the kernel, perhaps within a letter
-            return new String(Files.readAllBytes(process.resolve("comm")), StandardCharsets.UTF_8).strip() + " ("
-                    + number + ")";
-        } catch (IOException gone) {
-            return number;
-        }
-    }
-
-    private static String mounts(Path process) {
-        try {
-            return table(process);
-        } catch (IOException gone) {
-            return "";
-        }
     }
 
     private static boolean holds(Path process, Path point) {
@@ -264,15 +222,7 @@ final class Mounts {
         } catch (IOException gone) {
             return false;
         }
-        return links.stream().anyMatch(link -> target(link).startsWith(point));
-    }
-
-    private static Path target(Path link) {
-        try {
-            return Files.readSymbolicLink(link);
-        } catch (IOException closedMeanwhile) {
-            return link;
-        }
+        return links.stream().anyMatch(link -> ProcFs.target(link).startsWith(point));
     }
 
     private static Optional<String> file(String source) {

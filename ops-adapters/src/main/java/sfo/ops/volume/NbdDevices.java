@@ -1,4 +1,5 @@
 package sfo.ops.volume;
+import sfo.ops.exec.ProcFs;
 
 import java.io.File;
 import java.io.IOException;
@@ -48,6 +49,7 @@ final class NbdDevices {
 
     private static final String CONNECTED = "03";
     private static final Duration POLL = Duration.ofMillis(2);
+    private static final Duration BUSY_RETRY = Duration.ofSeconds(3);
 
     static final NbdDevices HOST = new NbdDevices(Path.of("/sys/block"), Path.of("/proc/thread-self/net/unix"));
 
@@ -230,11 +232,11 @@ final class NbdDevices {
     }
 
     private static void await(Path device, Condition free) throws HostException {
-        long patience = System.nanoTime() + Mounts.BUSY_RETRY.toNanos();
+        long patience = System.nanoTime() + BUSY_RETRY.toNanos();
         while (!free.holds()) {
             if (System.nanoTime() > patience) {
                 throw new HostException(device + " is still in use"
-                        + Mounts.mountedElsewhere(device.toString()).orElse("; see: lsblk " + device));
+                        + ProcFs.mountedElsewhere(device.toString()).orElse("; see: lsblk " + device));
             }
             LockSupport.parkNanos(POLL.toNanos());
         }

@@ -129,7 +129,7 @@ final class OneInstant {
         if (end.isEmpty() || now - since > WAITS.toNanos()) {
             return;
         }
-        Instant asked = QemuMirror.now();
+        Instant asked = RecordStamps.now();
         for (Side other : sides.others(replica).toList()) {
             while (!ask(other, side -> isBack(side, end.get(), asked, call))) {
                 if (System.nanoTime() - now > HEARD.toNanos()) {

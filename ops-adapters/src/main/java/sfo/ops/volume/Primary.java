@@ -148,7 +148,7 @@ final class Primary {
         if (inOrder && !side.core.bitmaps(call).containsKey(Side.ORDERLY)) {
             side.core.addBitmap(Side.ORDERLY, call);
         }
-        side.save(record.in(Sync.SOLO, QemuMirror.now()));
+        side.save(record.in(Sync.SOLO, RecordStamps.now()));
         if (inOrder) {
             side.jobs.endMirror(call);
         }

@@ -121,7 +121,7 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
                 .after(Optional.of(new MirrorRecord.Prior(record.role(), record.claim(), was, since, record.boot())))
                 .under(resource.claim())
                 .linked("", "", Optional.empty())
-                .as(Role.PRIMARY, Sync.SOLO, was == Sync.LOST ? since : QemuMirror.now());
+                .as(Role.PRIMARY, Sync.SOLO, was == Sync.LOST ? since : RecordStamps.now());
     }
 
     private static MirrorRecord again(Side side, MirrorRecord record, PrimaryVolume resource) {
@@ -203,7 +203,7 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
         boolean equal = side.coreDaemon.running() && side.core.bitmaps(call).getOrDefault(Side.ORDERLY, 1L) == 0;
         MirrorRecord next = record.linked("", "", Optional.empty()).after(Optional.empty());
         if (equal) {
-            return next.as(Role.IDLE, Sync.CLEAN, QemuMirror.now());
+            return next.as(Role.IDLE, Sync.CLEAN, RecordStamps.now());
         }
         Optional<MirrorRecord.Prior> prior = record.prior();
         return prior.isPresent() && !served ? next.again(prior.get()) : side.ended(next);

@@ -98,7 +98,7 @@ final class Provisioning {
         checkRecoverable(call);
         if (side.record().isEmpty()) {
             guard.record(call);
-            side.save(MirrorRecord.fresh(side.group, volume).in(Sync.SOLO, QemuMirror.now()));
+            side.save(MirrorRecord.fresh(side.group, volume).in(Sync.SOLO, RecordStamps.now()));
         }
     }
 

@@ -365,7 +365,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
                     "the path of " + side.folder() + " is too long to contain a Unix socket; expected at most "
                             + (LONGEST_SOCKET - 10) + " characters: choose a shorter run directory");
         }
-        side.coreDaemon.start(backing(side.group, volume).arguments(), call);
+        side.coreDaemon.start(Core.arguments(backing(side.group, volume)), call);
     }
 
     String address() {
@@ -374,10 +374,6 @@ public final class QemuMirror implements Mirror, AutoCloseable {
 
     Exec exec() {
         return exec;
-    }
-
-    static String newSession() {
-        return HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
     }
 
     Backing backing(String group, Volume volume) {
@@ -395,9 +391,5 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         Backing backing = backing(group, volume);
         Path folder = backing.path().toAbsolutePath().getParent();
         return backing.isDevice() || folder == null ? images(group) : folder;
-    }
-
-    static Instant now() {
-        return Instant.now().truncatedTo(java.time.temporal.ChronoUnit.MILLIS);
     }
 }

@@ -23,7 +23,7 @@ import sfo.protocol.model.Reason;
  * name ends with {@code .unfinished}. Later snapshots have higher numbers.
  */
 abstract class Replicated {
-    static final String UNFINISHED = ".unfinished";
+    static final String UNFINISHED = SubvolumeTree.UNFINISHED;
 
     private static final Logger LOG = LoggerFactory.getLogger(Replicated.class);
     /** The other side may lack the last one: each keeps some that surely are on both. */
@@ -190,7 +190,7 @@ abstract class Replicated {
             Matcher number = NAME.matcher(each);
             highest = number.matches() ? Math.max(highest, Long.parseLong(number.group(1))) : highest;
         }
-        String name = String.format(Locale.ROOT, "%08d-%s", highest + 1, QemuMirror.newSession());
+        String name = String.format(Locale.ROOT, "%08d-%s", highest + 1, RecordStamps.newSession());
         snapshot(unfinished(name), call);
         return name;
     }

@@ -53,12 +53,12 @@ final class Secondary {
             keep(mirror, side, before.of(volume), call);
         }
         boolean waits = !equal && mayWait(before, volume, claim);
-        String session = waits ? before.session() : QemuMirror.newSession();
+        String session = waits ? before.session() : RecordStamps.newSession();
         String base = waits ? before.base() : base(before);
         Target target = new Target(volume.name(), mirror.address(), volume.port(), export(side, claim, session, base));
         MirrorRecord next = before.of(volume).under(claim).after(Optional.empty());
         if (equal) {
-            next = next.linked(session, base, Optional.empty()).as(Role.SECONDARY, Sync.REPLICATING, QemuMirror.now());
+            next = next.linked(session, base, Optional.empty()).as(Role.SECONDARY, Sync.REPLICATING, RecordStamps.now());
         } else if (!waits) {
             // the session begins when its primary does: until then this is what it was
             next = offered(side, next).linked("", base, Optional.of(target));
@@ -134,7 +134,7 @@ final class Secondary {
         }
         boolean behind = record.sync() == Sync.LOST || record.sync() == Sync.INCONSISTENT;
         side.save(record.linked(session(target), base(target).orElse(""), Optional.empty())
-                .as(Role.SECONDARY, Sync.INCONSISTENT, behind ? record.since() : QemuMirror.now()));
+                .as(Role.SECONDARY, Sync.INCONSISTENT, behind ? record.since() : RecordStamps.now()));
     }
 
     private static boolean takes(Side side, MirrorRecord record, Claim claim) {
@@ -172,8 +172,8 @@ final class Secondary {
                 throw new HostException("volume " + side.name
                         + " has lost the connection to its primary, so the replica may be incomplete");
             }
-            side.save(record.in(Sync.REPLICATING, QemuMirror.now()));
-            side.alive(QemuMirror.now());
+            side.save(record.in(Sync.REPLICATING, RecordStamps.now()));
+            side.alive(RecordStamps.now());
         }
     }
 
@@ -187,10 +187,10 @@ final class Secondary {
         }
         boolean had = record.sync() == Sync.REPLICATING || record.sync() == Sync.LOST;
         if (had && inOrder) {
-            side.save(record.as(Role.IDLE, Sync.CLEAN, QemuMirror.now()));
+            side.save(record.as(Role.IDLE, Sync.CLEAN, RecordStamps.now()));
         } else {
             Sync sync = record.sync() == Sync.REPLICATING ? Sync.LOST : record.sync();
-            side.save(record.in(sync, QemuMirror.now()).linked("", base(record), Optional.empty()));
+            side.save(record.in(sync, RecordStamps.now()).linked("", base(record), Optional.empty()));
         }
         stopExport(side, call);
     }

@@ -170,8 +170,8 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
             } else {
                 new Backing(device, resource.volume()).needFree();
                 take(device, key(next), List.of(), resource.guarded(), call);
-                next = next.linked(QemuMirror.newSession(), "", Optional.empty())
-                        .as(Role.PRIMARY, Sync.REPLICATING, QemuMirror.now());
+                next = next.linked(RecordStamps.newSession(), "", Optional.empty())
+                        .as(Role.PRIMARY, Sync.REPLICATING, RecordStamps.now());
             }
             save(file, next);
         }
@@ -203,7 +203,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
                 }
                 release(resource.volume(), List.of(key(resource), key(record.get())), call);
                 sessions.end(name(resource.volume()), call);
-                save(file, record.get().as(Role.IDLE, Sync.CLEAN, QemuMirror.now()));
+                save(file, record.get().as(Role.IDLE, Sync.CLEAN, RecordStamps.now()));
             }
         }
     }
@@ -511,7 +511,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
                         record.of(volume)
                                 .under(claim)
                                 .linked(link, "", Optional.empty())
-                                .as(Role.SECONDARY, Sync.REPLICATING, QemuMirror.now()));
+                                .as(Role.SECONDARY, Sync.REPLICATING, RecordStamps.now()));
             }
         }
     }

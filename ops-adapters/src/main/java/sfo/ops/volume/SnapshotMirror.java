@@ -320,7 +320,7 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
             here.requireOwn(call);
             here.leave(record.claim().tag(), call);
             here.removeUnfinished(call);
-            String session = QemuMirror.newSession();
+            String session = RecordStamps.newSession();
             Target target = new Target(
                     volume.name(),
                     network.address(),
@@ -330,7 +330,7 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
                     record.of(volume).under(claim).after(Optional.empty()).linked(session, "", Optional.empty());
             side.file.save(
                     equal
-                            ? next.as(Role.SECONDARY, Sync.REPLICATING, QemuMirror.now())
+                            ? next.as(Role.SECONDARY, Sync.REPLICATING, RecordStamps.now())
                             : next.was(
                                     Role.SECONDARY,
                                     here.last(call).isPresent() ? Sync.LOST : Sync.NEW,
@@ -416,7 +416,7 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
             MirrorRecord next = record.of(volume).under(claim).linked(session, "", Optional.of(target));
             side.file.save(
                     equal
-                            ? next.as(Role.PRIMARY, Sync.REPLICATING, QemuMirror.now())
+                            ? next.as(Role.PRIMARY, Sync.REPLICATING, RecordStamps.now())
                             : next.as(Role.PRIMARY, Sync.SYNCING, record.since()));
             side.sender = sender;
         }

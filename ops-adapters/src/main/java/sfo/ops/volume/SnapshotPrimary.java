@@ -121,7 +121,7 @@ final class SnapshotPrimary implements Adapter<PrimaryVolume> {
         Instant since = linked ? side.file.lastAlive(record) : record.since();
         return next.after(Optional.of(new MirrorRecord.Prior(record.role(), record.claim(), was, since, record.boot())))
                 .linked("", "", Optional.empty())
-                .as(Role.PRIMARY, Sync.SOLO, record.sync() == Sync.CLEAN ? QemuMirror.now() : since);
+                .as(Role.PRIMARY, Sync.SOLO, record.sync() == Sync.CLEAN ? RecordStamps.now() : since);
     }
 
     @Override
@@ -160,7 +160,7 @@ final class SnapshotPrimary implements Adapter<PrimaryVolume> {
         MirrorRecord next = record.linked("", "", Optional.empty()).after(Optional.empty());
         Optional<MirrorRecord.Prior> prior = record.prior().filter(was -> !served);
         if (equal) {
-            side.file.save(next.as(Role.IDLE, Sync.CLEAN, QemuMirror.now()));
+            side.file.save(next.as(Role.IDLE, Sync.CLEAN, RecordStamps.now()));
         } else if (prior.isPresent()) {
             if (prior.get().role() == Role.SECONDARY) {
                 volume.close(record.claim().tag(), call);

@@ -104,7 +104,7 @@ final class SnapshotReceiver implements AutoCloseable {
                 name = from.hear();
             }
             // by its age: clocks differ
-            Instant when = QemuMirror.now().minusMillis(Long.parseLong(from.hear()));
+            Instant when = RecordStamps.now().minusMillis(Long.parseLong(from.hear()));
             if (!here.contains(name)) {
                 receive(from, name);
             }

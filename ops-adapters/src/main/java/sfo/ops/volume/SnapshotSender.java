@@ -68,7 +68,7 @@ final class SnapshotSender {
                                 + there.orElse("none") + " on " + target.host()
                                 + "; the two must match after a switchover, so try again once the volume is replicated");
             }
-            confirm(to, here.get(), QemuMirror.now());
+            confirm(to, here.get(), RecordStamps.now());
             return true;
         });
     }
@@ -170,7 +170,7 @@ final class SnapshotSender {
             to.say(SnapshotLink.BACK_TO + common.get());
             need(to, common.get());
         }
-        Instant when = QemuMirror.now();
+        Instant when = RecordStamps.now();
         if (common.isPresent() && volume.isAsIn(common.get(), call())) {
             confirm(to, common.get(), when);
         } else {
@@ -205,7 +205,7 @@ final class SnapshotSender {
     }
 
     private static String age(Instant when) {
-        return String.valueOf(Duration.between(when, QemuMirror.now()).toMillis());
+        return String.valueOf(Duration.between(when, RecordStamps.now()).toMillis());
     }
 
     private static void need(SnapshotLink to, String name) throws IOException, HostException {

@@ -113,7 +113,7 @@ final class SnapshotSide {
                 : wrong;
         boolean takesLong = isPrimary(record)
                 && record.sync() == Sync.REPLICATING
-                && file.lastAlive(record).plus(patience).isBefore(QemuMirror.now());
+                && file.lastAlive(record).plus(patience).isBefore(RecordStamps.now());
         // a hand-over waits for one that is under way, before anything is taken down for it
         Sync sync = takesLong ? Sync.SYNCING : record.sync();
         return upTo(record).state(record.role(), sync, unsent, join(detail, aside));

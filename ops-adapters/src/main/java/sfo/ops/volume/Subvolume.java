@@ -29,8 +29,6 @@ import sfo.protocol.model.Reason;
 final class Subvolume extends Replicated {
     /** Says that it was there before it was a volume; travels with it. */
     private static final String ADOPTED = ".sfo/adopted";
-    /** The root of each subvolume has this number, and nothing else does. */
-    static final Long ROOT = 256L;
     /** The inode of what a snapshot has in the place of a subvolume. */
     private static final Long PLACE = 2L;
 
@@ -80,7 +78,7 @@ final class Subvolume extends Replicated {
             return false;
         }
         try {
-            if (!ROOT.equals(Files.getAttribute(path, "unix:ino")) || !Files.isWritable(path)) {
+            if (!SubvolumeTree.ROOT.equals(Files.getAttribute(path, "unix:ino")) || !Files.isWritable(path)) {
                 throw new HostException(path
                         + " already exists; expected a writable subvolume or an unused name; see: btrfs subvolume list "
                         + path.getParent());
@@ -182,7 +180,7 @@ final class Subvolume extends Replicated {
 
     private boolean isSubvolume() throws HostException {
         try {
-            return Files.isDirectory(path) && ROOT.equals(Files.getAttribute(path, "unix:ino"));
+            return Files.isDirectory(path) && SubvolumeTree.ROOT.equals(Files.getAttribute(path, "unix:ino"));
         } catch (IOException e) {
             throw new HostException("cannot inspect " + path + ": " + e.getMessage(), e);
         }

@@ -16,6 +16,12 @@ import sfo.ops.exec.Exec;
 
 /** A btrfs subvolume with the subvolumes nested in it. A plain snapshot has only an empty directory in place of each. */
 record SubvolumeTree(Exec exec, Path root) {
+    /** The inode number of every subvolume's root, and of nothing else. */
+    static final Long ROOT = 256L;
+
+    /** The name of a snapshot while it is being assembled. */
+    static final String UNFINISHED = ".unfinished";
+
     private static final Pattern ENTRY_END = Pattern.compile("\n(?=ID \\d+ gen |\\z)");
     private static final Pattern ENTRY =
             Pattern.compile("ID (\\d+) gen \\d+ parent (\\d+) top level \\d+ path (.+)", Pattern.DOTALL);
@@ -58,7 +64,7 @@ record SubvolumeTree(Exec exec, Path root) {
         if (Files.exists(target)) {
             throw new HostException("snapshot " + target + " already exists");
         }
-        Path staging = target.resolveSibling(Replicated.UNFINISHED);
+        Path staging = target.resolveSibling(UNFINISHED);
         if (Files.exists(staging)) {
             new SubvolumeTree(exec, staging).delete(call);
         }
@@ -89,7 +95,7 @@ record SubvolumeTree(Exec exec, Path root) {
     /** Deletes a snapshot with the snapshots nested in it. */
     void delete(Call call) throws HostException {
         // For a plain directory, btrfs would list the descendants of the subvolume around it.
-        if (!exec.need(call, "stat", "--printf=%i", root.toString()).equals(Subvolume.ROOT.toString())) {
+        if (!exec.need(call, "stat", "--printf=%i", root.toString()).equals(ROOT.toString())) {
             throw new HostException("cannot delete snapshot " + root + ": it is not a subvolume");
         }
         List<String> children = descendants(call);

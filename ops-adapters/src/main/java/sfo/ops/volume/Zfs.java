@@ -1,4 +1,5 @@
 package sfo.ops.volume;
+import sfo.ops.exec.ProcFs;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -260,7 +261,7 @@ final class Zfs {
             if (System.nanoTime() > patience || call.left().isZero()) {
                 String holders = Mounts.at(point).isPresent()
                         ? Mounts.holders(point)
-                        : Mounts.mountedElsewhere(name).orElse("; see: zpool status " + name);
+                        : ProcFs.mountedElsewhere(name).orElse("; see: zpool status " + name);
                 throw new HostException("cannot export pool " + name + ": "
                         + output.err().strip().replaceAll("\\s+", " ") + holders);
             }

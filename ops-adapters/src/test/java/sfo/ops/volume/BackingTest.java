@@ -34,7 +34,7 @@ class BackingTest {
         backing.make();
         StorageDaemon daemon = new StorageDaemon(new Exec(), folder, "core", event -> {});
         try {
-            daemon.start(backing.arguments(), call);
+            daemon.start(Core.arguments(backing), call);
             Path socket = folder.resolve("nbd");
             new Core(daemon, new DaemonKeys(new Settings.Tls(folder, folder, folder), folder)).exportUnix(socket, call);
             try (KernelSocket client = KernelSocket.unix(socket)) {

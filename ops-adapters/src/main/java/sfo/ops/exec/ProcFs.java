@@ -1,0 +1,80 @@
+package sfo.ops.exec;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.protocol.model.Volume;
+
+/** Reads what /proc shows about processes and their mounts. A process may exit at any time. */
+public final class ProcFs {
+private ProcFs() {}
+
+
+    /** Names of folders may be no text. */
+    public static String mountInfo(Path process) throws IOException {
+        return new String(Files.readAllBytes(process.resolve("mountinfo")), StandardCharsets.UTF_8);
+    }
+
+    /** A process with a mount namespace of its own keeps its copy of a mount, where mounts are not shared with it. */
+    public static Optional<String> mountedElsewhere(String source) throws HostException {
+        Map<Path, String> found = new LinkedHashMap<>();
+        try (DirectoryStream<Path> processes = Files.newDirectoryStream(Path.of("/proc"), "[0-9]*")) {
+            for (Path process : processes) {
+                if (mounts(process).contains(" " + source + " ")) {
+                    found.putIfAbsent(target(process.resolve("ns/mnt")), name(process));
+                }
+            }
+        } catch (IOException e) {
+            return Optional.of("; not all processes could be inspected: " + e.getMessage());
+        }
+        return found.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        ": still mounted in the mount namespace of " + String.join(", ", found.values())
+                                + "; stop each listed process, then try again. Processes started after mount --make-rshared / do not keep such a copy of the mount");
+    }
+
+    public static String name(Path process) {
+        String number = "process " + process.getFileName();
+        try {
+            // cut off by the kernel, perhaps within a letter
+            return new String(Files.readAllBytes(process.resolve("comm")), StandardCharsets.UTF_8).strip() + " ("
+                    + number + ")";
+        } catch (IOException gone) {
+            return number;
+        }
+    }
+
+    private static String mounts(Path process) {
+        try {
+            return mountInfo(process);
+        } catch (IOException gone) {
+            return "";
+        }
+    }
+
+    public static Path target(Path link) {
+        try {
+            return Files.readSymbolicLink(link);
+        } catch (IOException closedMeanwhile) {
+            return link;
+        }
+    }
+}
