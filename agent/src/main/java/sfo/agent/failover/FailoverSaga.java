@@ -1,4 +1,10 @@
 package sfo.agent.failover;
+import sfo.agent.rules.SagaOrder.Look;
+import sfo.agent.rules.SagaOrder.Adjust;
+import sfo.agent.rules.SagaOrder.Prepare;
+import sfo.agent.rules.SagaOrder.MayOpen;
+import sfo.agent.rules.SagaOrder.Open;
+import sfo.agent.rules.SagaOrder;
 
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -51,32 +57,10 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
 
     public sealed interface Command {}
 
-    /** Begin. {@code mayOpen} is asked before the interface opens, where {@code kind} is a hand-over. */
-    public record Open(
-            SagaEvent.Kind kind,
-            Plan plan,
-            Claim claim,
-            String user,
-            String reason,
-            Optional<DossierView> dossier,
-            BooleanSupplier mayOpen)
-            implements Command {}
-
-    /** The permit that this was begun under lasts longer. */
-    public record MayOpen(BooleanSupplier now) implements Command {}
-
-    /** Begin may come in a moment: look already at what the plan would change, {@code after} that time. */
-    public record Prepare(Plan plan, Duration after) implements Command {}
-
-    public record In(SagaInput input) implements Command {}
-
-    /** Change what is served to another plan of the same claim; {@link Told.Adjusted} says how it ended. */
-    public record Adjust(String id, Plan plan) implements Command {}
+    /** Carries a request from the group's member, or the outcome of a step. */
+public record Submit(SagaOrder order) implements Command {}
 
     public record Show(Consumer<SagaState> reply) implements Command {}
-
-    /** Look whether what is served is as it was served; {@link Told.Looked} says so. */
-    public record Look() implements Command {}
 
     private record LookedAt(Looking.Seen seen) implements Command {}
 
@@ -188,40 +172,19 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
     }
 
     private Effect<SagaEvent, SagaState> command(SagaState state, Command command) {
-        if (command instanceof In in && in.input() instanceof SagaInput.JournalRead) {
-            return journalRead(state, in.input());
+        if (command instanceof Submit submit && submit.order() instanceof SagaInput.JournalRead read) {
+            return journalRead(state, read);
         } else if (!ready) {
             return Effect().stash();
-        }
-        if (command instanceof In in) {
-            released |= in.input() instanceof SagaInput.Release;
-            goesBack |= in.input() instanceof SagaInput.Undo || in.input() instanceof SagaInput.Release;
-        }
-        if (waits(state, command)) {
-            return Effect().stash();
-        } else if (command instanceof In in) {
-            boolean nobodys = in.input() instanceof SagaInput.AdjustPrepared && asked.isEmpty();
-            return nobodys ? Effect().none() : on(state, in.input());
-        } else if (command instanceof Open open) {
-            return open(state, open);
-        } else if (command instanceof MayOpen longer) {
-            mayOpen = longer.now();
-        } else if (command instanceof Prepare prepare) {
-            if (state.opened().isEmpty()) {
-                ahead = Ahead.look(runner, prepare.plan().steps(), prepare.after());
-            }
-        } else if (command instanceof Look) {
-            look(state);
+        } else if (command instanceof Submit submit) {
+            return submitted(state, submit.order());
         } else if (command instanceof LookedAt at) {
             return lookedAt(state, at.seen());
         } else if (command instanceof Mended mended) {
             if (mended.broken().isEmpty()) {
-                missing = List.of(); // one that ends again is looked at twice again
+                missing = List.of(); // A later failure must again be seen twice before it is repaired.
             }
             return looked(mended.broken());
-        } else if (command instanceof Adjust adjust) {
-            asked = Optional.of(adjust);
-            prepareAdjust(state, adjust.plan());
         } else if (command instanceof RevertNow now) {
             revert(state, now.step());
         } else if (command instanceof Show show) {
@@ -230,14 +193,43 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
         return Effect().none();
     }
 
-    /** A look, a change and a way back each wait for one that is under way: their steps would run into one another. */
-    private boolean waits(SagaState state, Command command) {
+    private Effect<SagaEvent, SagaState> submitted(SagaState state, SagaOrder order) {
+        released |= order instanceof SagaInput.Release;
+        goesBack |= reverses(order);
+        if (waits(state, order)) {
+            return Effect().stash();
+        } else if (order instanceof SagaInput input) {
+            boolean unrequested = input instanceof SagaInput.AdjustPrepared && asked.isEmpty();
+            return unrequested ? Effect().none() : on(state, input);
+        } else if (order instanceof Open open) {
+            return open(state, open);
+        } else if (order instanceof MayOpen longer) {
+            mayOpen = before(longer.until());
+        } else if (order instanceof Prepare prepare && state.opened().isEmpty()) {
+            ahead = Ahead.look(runner, prepare.plan().steps(), Duration.ofMillis(prepare.afterMillis()));
+        } else if (order instanceof Look) {
+            look(state);
+        } else if (order instanceof Adjust adjust) {
+            asked = Optional.of(adjust);
+            prepareAdjust(state, adjust.plan());
+        }
+        return Effect().none();
+    }
+
+    private static boolean reverses(SagaOrder order) {
+        return order instanceof SagaInput.Undo || order instanceof SagaInput.Release;
+    }
+
+    private static BooleanSupplier before(long nanos) {
+        return () -> System.nanoTime() - nanos < 0;
+    }
+
+    /** A probe, a change and a reversal each wait for one that is running, because their steps would conflict. */
+    private boolean waits(SagaState state, SagaOrder order) {
         boolean changes = state.adjusting().isPresent();
-        boolean back = command instanceof In in
-                && (in.input() instanceof SagaInput.Undo || in.input() instanceof SagaInput.Release);
-        return (command instanceof Look && looking)
-                || (command instanceof Adjust && (looking || changes || asked.isPresent()))
-                || (back && changes);
+        return (order instanceof Look && looking)
+                || (order instanceof Adjust && (looking || changes || asked.isPresent()))
+                || (reverses(order) && changes);
     }
 
     private Effect<SagaEvent, SagaState> journalRead(SagaState state, SagaInput input) {
@@ -288,7 +280,7 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
 
     private Effect<SagaEvent, SagaState> open(SagaState state, Open c) {
         if (state.opened().isEmpty()) {
-            mayOpen = c.mayOpen();
+            mayOpen = c.openUntil().isEmpty() ? () -> true : before(c.openUntil().getAsLong());
         }
         return on(
                 state,
@@ -299,8 +291,8 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
                         c.plan(),
                         c.claim(),
                         boot,
-                        c.user(),
-                        c.reason(),
+                        c.by().user(),
+                        c.by().reason(),
                         c.dossier(),
                         Instant.now())));
     }
@@ -388,7 +380,7 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
     private void applied(Step step, CompletionStage<Outcome> outcome) {
         context.pipeToSelf(
                 outcome,
-                (o, e) -> new In(
+                (o, e) -> new Submit(
                         e == null
                                 ? new SagaInput.Applied(step.id(), o.error(), o.millis())
                                 : new SagaInput.Applied(step.id(), cause(e), 0)));
@@ -397,14 +389,14 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
     private void revert(SagaState state, Step step) {
         context.pipeToSelf(
                 runner.revert(saga, step, state.goesBackTo(step)),
-                (o, e) -> new In(
+                (o, e) -> new Submit(
                         e == null
                                 ? new SagaInput.Reverted(step.id(), o.error(), o.millis())
                                 : new SagaInput.Reverted(step.id(), cause(e), 0)));
     }
 
     private void adjusted(CompletionStage<String> over) {
-        context.pipeToSelf(over, (error, e) -> new In(new SagaInput.AdjustOver(e == null ? error : cause(e))));
+        context.pipeToSelf(over, (error, e) -> new Submit(new SagaInput.AdjustOver(e == null ? error : cause(e))));
     }
 
     /** Why a step must not act any more; asked right before it does, since fsync and queues take their time. */
@@ -441,11 +433,11 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
         ahead = Ahead.NOTHING;
         context.pipeToSelf(CompletableFuture.allOf(facts.values().toArray(CompletableFuture[]::new)), (nothing, e) -> {
             if (e != null) {
-                return new In(then.input(Map.of(), cause(e)));
+                return new Submit(then.input(Map.of(), cause(e)));
             }
             Map<String, Facts> before = new HashMap<>();
             facts.forEach((step, fact) -> before.put(step, fact.join()));
-            return new In(then.input(before, ""));
+            return new Submit(then.input(before, ""));
         });
     }
 
@@ -493,12 +485,12 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
                             .findFirst()
                             .map(step -> step.resource().title())
                             .orElse("");
-            return new In(new SagaInput.Checked(first));
+            return new Submit(new SagaInput.Checked(first));
         });
     }
 
     private void tell(SagaInput input) {
-        context.getSelf().tell(new In(input));
+        context.getSelf().tell(new Submit(input));
     }
 
     static String cause(Throwable error) {

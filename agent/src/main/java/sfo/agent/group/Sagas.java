@@ -1,4 +1,5 @@
 package sfo.agent.group;
+import sfo.agent.rules.SagaOrder;
 
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.javadsl.ActorContext;
@@ -11,7 +12,6 @@ import java.util.function.Consumer;
 import sfo.agent.failover.FailoverSaga;
 import sfo.agent.failover.FailoverSaga.Told;
 import sfo.agent.rules.SagaState;
-import sfo.agent.rules.member.SagaOrder;
 
 /** The sagas of one group, each made when it is first spoken to. */
 final class Sagas {
@@ -56,31 +56,5 @@ final class Sagas {
         }
     }
 
-    private static BooleanSupplier before(long nanos) {
-        return () -> System.nanoTime() - nanos < 0;
-    }
-
-    void tell(String id, SagaOrder order) {
-        ActorRef<FailoverSaga.Command> saga = actor(id);
-        if (order instanceof SagaOrder.Say say) {
-            saga.tell(new FailoverSaga.In(say.input()));
-        } else if (order instanceof SagaOrder.Prepare prepare) {
-            saga.tell(new FailoverSaga.Prepare(prepare.plan(), Duration.ofMillis(prepare.afterMillis())));
-        } else if (order instanceof SagaOrder.Look) {
-            saga.tell(new FailoverSaga.Look());
-        } else if (order instanceof SagaOrder.Adjust adjust) {
-            saga.tell(new FailoverSaga.Adjust(adjust.id(), adjust.plan()));
-        } else if (order instanceof SagaOrder.Open o) {
-            saga.tell(new FailoverSaga.Open(
-                    o.kind(),
-                    o.plan(),
-                    o.claim(),
-                    o.by().user(),
-                    o.by().reason(),
-                    o.dossier(),
-                    o.openUntil().isEmpty() ? () -> true : before(o.openUntil().getAsLong())));
-        } else if (order instanceof SagaOrder.MayOpen longer) {
-            saga.tell(new FailoverSaga.MayOpen(before(longer.until())));
-        }
-    }
+void tell(String id, SagaOrder order) { actor(id).tell(new FailoverSaga.Submit(order)); }
 }

@@ -11,7 +11,7 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Plan;
 
 /** An input to a saga. An {@code error} is empty on success. */
-public sealed interface SagaInput {
+public sealed interface SagaInput extends SagaOrder {
     /** Begin; the event's ordinal is 1. */
     record Open(SagaEvent.Opened event) implements SagaInput {}
 

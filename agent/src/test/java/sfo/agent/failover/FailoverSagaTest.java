@@ -1,4 +1,7 @@
 package sfo.agent.failover;
+import sfo.protocol.control.Requests.Operator;
+import java.util.OptionalLong;
+import sfo.agent.rules.SagaOrder;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -77,7 +80,7 @@ class FailoverSagaTest {
                 unwritten.incrementAndGet();
             }
         };
-        open(start("boot"), Kind.FAILOVER, () -> true, ONE, TWO, OPEN);
+        open(start("boot"), Kind.FAILOVER, ONE, TWO, OPEN);
 
         assertThat(ended().ended().orElseThrow().outcome()).isEqualTo(Outcome.DONE);
         assertThat(host.changes()).containsExactly("apply one", "apply two", "apply open");
@@ -91,11 +94,11 @@ class FailoverSagaTest {
     void whatWasLookedAtAheadIsTheCheckpointAndWhatCouldNotBeIsLookedAtAgain() {
         host.failing.put("inspect two", 1);
         ActorRef<Command> actor = start("boot");
-        actor.tell(new FailoverSaga.Prepare(plan(ONE, TWO), Duration.ofMillis(10)));
+        actor.tell(new FailoverSaga.Submit(new SagaOrder.Prepare(plan(ONE, TWO), 10)));
         await().until(() -> host.failing.get("inspect two") == 0 && host.acts.size() == 2);
         assertThat(stored()).isEmpty();
 
-        open(actor, Kind.FAILOVER, () -> true, ONE, TWO, step("three"));
+        open(actor, Kind.FAILOVER, ONE, TWO, step("three"));
         assertThat(ended().ended().orElseThrow().outcome()).isEqualTo(Outcome.DONE);
         assertThat(((SagaEvent.Checkpointed) stored().get(1)).before()).containsOnlyKeys("one", "two", "three");
         assertThat(host.acts.stream().takeWhile(act -> act.startsWith("inspect ")))
@@ -106,7 +109,7 @@ class FailoverSagaTest {
     void aServerThatEndedIsStartedAgainAtTheSecondLookAndNothingElseIs() {
         Step server = new Step("server", Phase.SERVERS, new Resource.GroupHost("server"), List.of("one"), 5000, true);
         ActorRef<Command> ref = start("boot");
-        open(ref, Kind.FAILOVER, () -> true, ONE, server);
+        open(ref, Kind.FAILOVER, ONE, server);
         ended();
         assertThat(looked(ref)).isEmpty();
 
@@ -136,7 +139,7 @@ class FailoverSagaTest {
         CountDownLatch go = hold("revert more");
         ActorRef<Command> actor = start("boot");
         await().until(() -> host.changes().contains("revert more"));
-        actor.tell(new FailoverSaga.Adjust("next", plan(ONE, TWO, OPEN, step("other"))));
+        actor.tell(new FailoverSaga.Submit(new SagaOrder.Adjust("next", plan(ONE, TWO, OPEN, step("other")))));
         assertThat(host.changes()).doesNotContain("apply other");
         go.countDown();
         Told.Adjusted adjusted = awaitTold(Told.Adjusted.class);
@@ -152,7 +155,7 @@ class FailoverSagaTest {
         CountDownLatch go = hold("revert more");
         ActorRef<Command> actor = start("boot");
         await().until(() -> host.changes().contains("revert more"));
-        actor.tell(new FailoverSaga.In(new SagaInput.Undo("a", "root", "a is back")));
+        actor.tell(new FailoverSaga.Submit(new SagaInput.Undo("a", "root", "a is back")));
         ask(actor);
         assertThat(host.changes()).containsExactly("revert more");
         go.countDown();
@@ -180,7 +183,7 @@ class FailoverSagaTest {
     }
 
     private List<String> looked(ActorRef<Command> ref) {
-        ref.tell(new FailoverSaga.Look());
+        ref.tell(new FailoverSaga.Submit(new SagaOrder.Look()));
         return awaitTold(Told.Looked.class).broken();
     }
 
@@ -198,7 +201,7 @@ class FailoverSagaTest {
     @Test
     void stepsThatNeedNothingOfOneAnotherRunTogether() {
         CountDownLatch go = hold("apply one");
-        open(start("boot"), Kind.FAILOVER, () -> true, ONE, step("other"));
+        open(start("boot"), Kind.FAILOVER, ONE, step("other"));
         await().until(() -> host.there.contains("other"));
         assertThat(host.there).doesNotContain("one");
         go.countDown();
@@ -208,7 +211,7 @@ class FailoverSagaTest {
     @Test
     void aJournalThatFailsForAMomentDelaysAFailover() {
         CountDownLatch go = hold("apply one");
-        open(start("boot"), Kind.FAILOVER, () -> true, ONE, TWO, OPEN);
+        open(start("boot"), Kind.FAILOVER, ONE, TWO, OPEN);
         await().until(() -> stored().size() == 3);
         JOURNAL.failNextNPersisted("saga-" + saga, 2);
         go.countDown();
@@ -219,7 +222,7 @@ class FailoverSagaTest {
     @Test
     void aSagaThatTheJournalDoesNotTakeNeverBegins() {
         JOURNAL.failNextPersisted("saga-" + saga);
-        open(start("boot"), Kind.FAILOVER, () -> true, ONE);
+        open(start("boot"), Kind.FAILOVER, ONE);
         awaitTold(Told.NeverOpened.class);
         assertThat(host.changes()).isEmpty();
     }
@@ -227,10 +230,10 @@ class FailoverSagaTest {
     @Test
     void anUndoThatTheJournalDoesNotTakeLeavesEverythingServed() {
         ActorRef<Command> actor = start("boot");
-        open(actor, Kind.FAILOVER, () -> true, ONE);
+        open(actor, Kind.FAILOVER, ONE);
         ended();
         JOURNAL.failNextPersisted("saga-" + saga);
-        actor.tell(new FailoverSaga.In(new SagaInput.Undo("a", "root", "")));
+        actor.tell(new FailoverSaga.Submit(new SagaInput.Undo("a", "root", "")));
         assertThat(ended().ended().orElseThrow().outcome()).isEqualTo(Outcome.DONE);
         assertThat(host.there).containsExactly("one");
     }
@@ -238,7 +241,7 @@ class FailoverSagaTest {
     @Test
     void aFailingStepRollsBackWhatWasDoneLastFirst() {
         host.failing.put("apply open", 1);
-        open(start("boot"), Kind.FAILOVER, () -> true, ONE, TWO, OPEN);
+        open(start("boot"), Kind.FAILOVER, ONE, TWO, OPEN);
 
         SagaState state = ended();
         assertThat(state.ended().orElseThrow().outcome()).isEqualTo(Outcome.UNDONE);
@@ -252,7 +255,7 @@ class FailoverSagaTest {
     void aRollbackLeavesWhatWasThereBefore() {
         host.there.add("one");
         host.failing.put("apply two", 1);
-        open(start("boot"), Kind.FAILOVER, () -> true, ONE, TWO);
+        open(start("boot"), Kind.FAILOVER, ONE, TWO);
         assertThat(ended().ended().orElseThrow().outcome()).isEqualTo(Outcome.UNDONE);
         assertThat(host.there).containsExactly("one");
     }
@@ -260,7 +263,7 @@ class FailoverSagaTest {
     @Test
     void afterATimeOutTheHostDecidesWhetherItWasDone() {
         host.lying.add("apply one");
-        open(start("boot"), Kind.FAILOVER, () -> true, ONE, TWO);
+        open(start("boot"), Kind.FAILOVER, ONE, TWO);
         assertThat(ended().ended().orElseThrow().outcome()).isEqualTo(Outcome.DONE);
     }
 
@@ -268,7 +271,7 @@ class FailoverSagaTest {
     void anInverseThatFailsIsTriedAgain() {
         host.failing.put("apply two", 1);
         host.failing.put("revert one", 2);
-        open(start("boot"), Kind.FAILOVER, () -> true, ONE, TWO);
+        open(start("boot"), Kind.FAILOVER, ONE, TWO);
         assertThat(ended().ended().orElseThrow().outcome()).isEqualTo(Outcome.UNDONE);
         assertThat(host.there).isEmpty();
     }
@@ -277,7 +280,7 @@ class FailoverSagaTest {
     void anInverseThatFailedThreeTimesNeedsAttentionWithEveryOpenItem() {
         host.failing.put("apply open", 1);
         host.failing.put("revert two", 99);
-        open(start("boot"), Kind.FAILOVER, () -> true, ONE, TWO, OPEN);
+        open(start("boot"), Kind.FAILOVER, ONE, TWO, OPEN);
 
         SagaEvent.Ended ended = ended().ended().orElseThrow();
         assertThat(ended.outcome()).isEqualTo(Outcome.NEEDS_ATTENTION);
@@ -341,7 +344,7 @@ class FailoverSagaTest {
         host.there.add("one");
         CountDownLatch go = hold("inspect one");
         ActorRef<Command> actor = start("boot");
-        actor.tell(new FailoverSaga.In(new SagaInput.Release("a holds it")));
+        actor.tell(new FailoverSaga.Submit(new SagaInput.Release("a holds it")));
         go.countDown();
         assertThat(ended().ended().orElseThrow().outcome()).isEqualTo(Outcome.UNDONE);
         assertThat(host.there).isEmpty();
@@ -357,7 +360,12 @@ class FailoverSagaTest {
 
     @Test
     void aPermitThatRanOutMeanwhileOpensNothing() {
-        open(start("boot"), Kind.HAND_OVER, () -> !host.there.contains("two"), ONE, TWO, OPEN);
+        CountDownLatch go = hold("apply two");
+        ActorRef<Command> actor = start("boot");
+        open(actor, Kind.HAND_OVER, ONE, TWO, OPEN);
+        await().until(() -> host.acts.contains("apply two"));
+        actor.tell(new FailoverSaga.Submit(new SagaOrder.MayOpen(System.nanoTime() - 1)));
+        go.countDown();
         assertThat(ended().ended().orElseThrow().outcome()).isEqualTo(Outcome.UNDONE);
         assertThat(host.changes()).doesNotContain("apply open");
         assertThat(host.there).isEmpty();
@@ -386,15 +394,15 @@ class FailoverSagaTest {
     @Test
     void anUndoReleasesEverythingThenHandsOverWithAStoredPermit() {
         ActorRef<Command> ref = start("boot");
-        open(ref, Kind.FAILOVER, () -> true, ONE, TWO, OPEN);
+        open(ref, Kind.FAILOVER, ONE, TWO, OPEN);
         ended();
-        ref.tell(new FailoverSaga.In(new SagaInput.Undo("a", "root", "a is back")));
+        ref.tell(new FailoverSaga.Submit(new SagaInput.Undo("a", "root", "a is back")));
         Told.WantsHandOver wants = awaitTold(Told.WantsHandOver.class);
         assertThat(host.there).isEmpty();
         assertThat(wants.state().undo().orElseThrow().to()).isEqualTo("a");
 
         Claim permit = new Claim(3, "a", "p");
-        ref.tell(new FailoverSaga.In(new SagaInput.StorePermit(permit, List.of(), 15_000)));
+        ref.tell(new FailoverSaga.Submit(new SagaInput.StorePermit(permit, List.of(), 15_000)));
         assertThat(awaitTold(Told.PermitStored.class).permit().claim()).isEqualTo(permit);
         assertThat(stored()).last().isInstanceOf(SagaEvent.Permitted.class);
         KIT.stop(ref);
@@ -403,7 +411,7 @@ class FailoverSagaTest {
         assertThat(awaitTold(Told.WantsHandOver.class).state().permitted())
                 .as("a restarted agent knows that it gave a permit")
                 .isPresent();
-        again.tell(new FailoverSaga.In(new SagaInput.HandedOver(true, "a has opened")));
+        again.tell(new FailoverSaga.Submit(new SagaInput.HandedOver(true, "a has opened")));
         SagaState state = ended();
         assertThat(state.ended().orElseThrow().outcome()).isEqualTo(Outcome.UNDONE);
         assertThat(state.handOver().orElseThrow().opened()).isTrue();
@@ -413,9 +421,9 @@ class FailoverSagaTest {
     void aReleaseWhileAStepActsWaitsForItAndTakesItDown() {
         CountDownLatch go = hold("apply two");
         ActorRef<Command> ref = start("boot");
-        open(ref, Kind.FAILOVER, () -> true, ONE, TWO, OPEN);
+        open(ref, Kind.FAILOVER, ONE, TWO, OPEN);
         await().until(() -> host.changes().contains("apply two"));
-        ref.tell(new FailoverSaga.In(new SagaInput.Release("another one holds it")));
+        ref.tell(new FailoverSaga.Submit(new SagaInput.Release("another one holds it")));
         await().until(() -> stored().stream().anyMatch(e -> e instanceof SagaEvent.TurnedBack));
         go.countDown();
 
@@ -427,15 +435,15 @@ class FailoverSagaTest {
     @Test
     void asksThatComeTwiceChangeNothing() {
         ActorRef<Command> ref = start("boot");
-        ref.tell(new FailoverSaga.In(new SagaInput.Undo("a", "root", "too early")));
-        open(ref, Kind.FAILOVER, () -> true, ONE);
+        ref.tell(new FailoverSaga.Submit(new SagaInput.Undo("a", "root", "too early")));
+        open(ref, Kind.FAILOVER, ONE);
         ended();
-        open(ref, Kind.FAILOVER, () -> true, ONE, TWO);
-        ref.tell(new FailoverSaga.In(new SagaInput.Undo("a", "root", "")));
-        ref.tell(new FailoverSaga.In(new SagaInput.Undo("a", "root", "again")));
+        open(ref, Kind.FAILOVER, ONE, TWO);
+        ref.tell(new FailoverSaga.Submit(new SagaInput.Undo("a", "root", "")));
+        ref.tell(new FailoverSaga.Submit(new SagaInput.Undo("a", "root", "again")));
         awaitTold(Told.WantsHandOver.class);
-        ref.tell(new FailoverSaga.In(new SagaInput.HandedOver(false, "a is gone")));
-        ref.tell(new FailoverSaga.In(new SagaInput.HandedOver(true, "late")));
+        ref.tell(new FailoverSaga.Submit(new SagaInput.HandedOver(false, "a is gone")));
+        ref.tell(new FailoverSaga.Submit(new SagaInput.HandedOver(true, "late")));
         assertThat(ended().handOver().orElseThrow().opened()).isFalse();
         assertThat(stored().stream().filter(e -> e instanceof SagaEvent.UndoRequested))
                 .hasSize(1);
@@ -459,9 +467,9 @@ class FailoverSagaTest {
         return KIT.spawn(FailoverSaga.create(saga, boot, repaired, runner, parent.ref()));
     }
 
-    private static void open(ActorRef<Command> ref, Kind kind, BooleanSupplier mayOpen, Step... steps) {
-        ref.tell(new FailoverSaga.Open(
-                kind, plan(steps), new Claim(2, "b", "x"), "root", "", Optional.empty(), mayOpen));
+    private static void open(ActorRef<Command> ref, Kind kind, Step... steps) {
+        ref.tell(new FailoverSaga.Submit(new SagaOrder.Open(
+                kind, plan(steps), new Claim(2, "b", "x"), new Operator(0, "root", ""), Optional.empty(), OptionalLong.empty())));
     }
 
     private SagaState ended() {

@@ -1,4 +1,7 @@
 package sfo.agent.failover;
+import sfo.protocol.control.Requests.Operator;
+import java.util.OptionalLong;
+import sfo.agent.rules.SagaOrder;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -62,29 +65,26 @@ class SagaEventsTest {
 
     @Test
     void aFailoverAndItsUndoAreReadAsTheyWereWritten() {
-        assertThat(first(new FailoverSaga.Open(
+        assertThat(first(new FailoverSaga.Submit(new SagaOrder.Open(
                         SagaEvent.Kind.FAILOVER,
                         new Plan("files", "b", "a", List.of(ONE, OPEN)),
                         new Claim(2, "b", "x"),
-                        "root",
-                        "",
-                        Optional.empty(),
-                        () -> true)))
+                        new Operator(0, "root", ""), Optional.empty(), OptionalLong.empty()))))
                 .isInstanceOf(SagaEvent.Opened.class);
         assertThat(told(Told.Ended.class).state().ended().orElseThrow().outcome())
                 .isEqualTo(SagaEvent.Outcome.DONE);
         assertReadAsWritten();
 
         SagaInput undo = new SagaInput.Undo("a", "root", "a is back");
-        assertThat(first(new FailoverSaga.In(undo))).isInstanceOf(SagaEvent.UndoRequested.class);
+        assertThat(first(new FailoverSaga.Submit(undo))).isInstanceOf(SagaEvent.UndoRequested.class);
         told(Told.WantsHandOver.class);
         assertReadAsWritten();
-        assertThat(saga.runCommand(new FailoverSaga.In(undo)).hasNoEvents()).isTrue();
+        assertThat(saga.runCommand(new FailoverSaga.Submit(undo)).hasNoEvents()).isTrue();
 
-        assertThat(first(new FailoverSaga.In(new SagaInput.StorePermit(new Claim(3, "a", "p"), List.of(), 15_000))))
+        assertThat(first(new FailoverSaga.Submit(new SagaInput.StorePermit(new Claim(3, "a", "p"), List.of(), 15_000))))
                 .isInstanceOf(SagaEvent.Permitted.class);
         assertReadAsWritten();
-        assertThat(first(new FailoverSaga.In(new SagaInput.HandedOver(true, "a has opened"))))
+        assertThat(first(new FailoverSaga.Submit(new SagaInput.HandedOver(true, "a has opened"))))
                 .isInstanceOf(SagaEvent.HandOverEnded.class);
         assertThat(told(Told.Ended.class).state().ended().orElseThrow().outcome())
                 .isEqualTo(SagaEvent.Outcome.UNDONE);

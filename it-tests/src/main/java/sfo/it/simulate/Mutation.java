@@ -1,4 +1,5 @@
 package sfo.it.simulate;
+import sfo.agent.rules.SagaOrder;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -32,7 +33,6 @@ import sfo.agent.rules.member.MemberRules;
 import sfo.agent.rules.member.Memory;
 import sfo.agent.rules.member.Moment;
 import sfo.agent.rules.member.Operation;
-import sfo.agent.rules.member.SagaOrder;
 import sfo.agent.rules.member.Wish;
 import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.control.Views.DossierView;
@@ -366,8 +366,7 @@ enum Mutation {
                     .anyMatch(e -> e instanceof GroupEvent.OperationReopened r
                             && r.why().contains("is now claimed by"));
             Predicate<Act> releases = act -> act instanceof Act.Saga s
-                    && s.order() instanceof SagaOrder.Say say
-                    && say.input() instanceof SagaInput.Release;
+                    && s.order() instanceof SagaInput.Release;
             return reopens
                     ? new Decision(
                             d.memory(),

@@ -1,4 +1,5 @@
 package sfo.it.simulate;
+import sfo.agent.rules.SagaOrder;
 
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -27,7 +28,6 @@ import sfo.agent.rules.member.Member;
 import sfo.agent.rules.member.MemberRules;
 import sfo.agent.rules.member.Memory;
 import sfo.agent.rules.member.Moment;
-import sfo.agent.rules.member.SagaOrder;
 import sfo.agent.rules.member.Wish;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
@@ -647,11 +647,11 @@ final class Part {
             saga(id);
         } else if (order instanceof SagaOrder.Adjust a) {
             saga(id).adjust(a);
-        } else if (order instanceof SagaOrder.Say say) {
-            if (say.input() instanceof SagaInput.Undo) {
+        } else if (order instanceof SagaInput input) {
+            if (input instanceof SagaInput.Undo) {
                 lossPutUpWith = puttingUpWithLoss();
             }
-            saga(id).take(say.input());
+            saga(id).take(input);
         }
     }
 

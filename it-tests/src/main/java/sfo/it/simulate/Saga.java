@@ -1,4 +1,5 @@
 package sfo.it.simulate;
+import sfo.agent.rules.SagaOrder;
 
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -15,7 +16,6 @@ import sfo.agent.rules.SagaDecision;
 import sfo.agent.rules.SagaInput;
 import sfo.agent.rules.SagaState;
 import sfo.agent.rules.member.Input;
-import sfo.agent.rules.member.SagaOrder;
 import sfo.protocol.events.SagaEvent;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Plan;

@@ -1,4 +1,5 @@
 package sfo.agent.rules.member;
+import sfo.agent.rules.SagaOrder;
 
 import java.time.Instant;
 import java.util.List;

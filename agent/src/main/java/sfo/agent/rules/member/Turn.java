@@ -1,4 +1,5 @@
 package sfo.agent.rules.member;
+import sfo.agent.rules.SagaOrder;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -304,10 +305,6 @@ final class Turn {
         act(new Act.Saga(saga, order));
     }
 
-    void saga(String saga, SagaInput input) {
-        saga(saga, new SagaOrder.Say(input));
-    }
-
     /** Opens a saga for a plan, and says its name. */
     String open(
             SagaEvent.Kind kind,
@@ -388,7 +385,7 @@ final class Turn {
     private Optional<Act> turnBackIfSuperseded() {
         return state.openOperation()
                 .filter(saga -> !named() && !state.claim().isNone())
-                .map(saga -> new Act.Saga(saga, new SagaOrder.Say(new SagaInput.Release(heldBy()))));
+                .map(saga -> new Act.Saga(saga, new SagaInput.Release(heldBy())));
     }
 
     String heldBy() {

@@ -1,4 +1,5 @@
 package sfo.agent.rules.member;
+import sfo.agent.rules.SagaOrder;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static sfo.agent.rules.Sample.NOON;

@@ -1,4 +1,5 @@
 package sfo.agent.rules.member;
+import sfo.agent.rules.SagaOrder;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static sfo.agent.rules.Sample.NOON;
@@ -87,7 +88,7 @@ class HearingTest {
         assertThat(a.state.claim()).isEqualTo(B2);
         assertThat(a.state.openOperation()).isPresent();
         assertThat(a.orders())
-                .anyMatch(o -> o.order() instanceof SagaOrder.Say say && say.input() instanceof SagaInput.Release);
+                .anyMatch(o -> o.order() instanceof SagaInput.Release);
     }
 
     @Test
@@ -512,7 +513,7 @@ class HearingTest {
         assertThat(a.orders())
                 .containsExactly(
                         new Act.Saga("files-1", new SagaOrder.Wake()),
-                        new Act.Saga("files-1", new SagaOrder.Say(new SagaInput.Report())));
+                        new Act.Saga("files-1", new SagaInput.Report()));
         assertThat(a.beat("b").claim()).isEqualTo(A1);
         assertThat(new OneMember("a").on(new Input.JournalRead()).acts()).isEmpty();
         OneMember idle = OneMember.of("b", GROUP, A1).on(new Input.JournalRead());

@@ -1,4 +1,5 @@
 package sfo.agent.rules.member;
+import sfo.agent.rules.SagaOrder;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -273,7 +274,7 @@ class MemberRulesTest {
                 decide(serving, Memory.fresh(0), 0, new Input.SagaLooked("files-2", List.of("volume tank: gone")));
         Decision down = decide(serving, broken.memory(), 10, new Input.Wanted("w", resume));
         assertThat(down.acts())
-                .contains(new Act.Saga("files-2", new SagaOrder.Say(new SagaInput.Release("stopped for a restart"))));
+                .contains(new Act.Saga("files-2", new SagaInput.Release("stopped for a restart")));
         GroupState going = after(serving, down);
         assertThat(going.openOperation()).contains("files-2");
 

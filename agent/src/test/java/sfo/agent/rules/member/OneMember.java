@@ -1,4 +1,5 @@
 package sfo.agent.rules.member;
+import sfo.agent.rules.SagaOrder;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -241,8 +242,8 @@ final class OneMember {
     /** What was said to sagas, but for orders to open or to prepare. */
     List<SagaInput> told(String saga) {
         return orders().stream()
-                .filter(order -> order.saga().equals(saga) && order.order() instanceof SagaOrder.Say)
-                .map(order -> ((SagaOrder.Say) order.order()).input())
+                .filter(order -> order.saga().equals(saga) && order.order() instanceof SagaInput)
+                .map(order -> (SagaInput) order.order())
                 .toList();
     }
 
