@@ -2,7 +2,8 @@ package sfo.agent.boot;
 
 import java.util.List;
 import sfo.agent.control.ControlPart;
-import sfo.agent.group.AgentOperations;
+import sfo.agent.group.LocalOperations;
+import sfo.agent.operations.Operations;
 import sfo.agent.group.GroupsPart;
 import sfo.config.load.Settings;
 import sfo.ops.api.Host;
@@ -18,7 +19,7 @@ final class Parts {
     static List<Part> of(Settings settings) {
         GroupsPart groups = new GroupsPart(host(settings));
         return List.of(groups, new ControlPart(agent -> {
-            AgentOperations operations = new AgentOperations(agent, groups);
+            Operations operations = LocalOperations.of(agent, groups);
             return () -> {
                 groups.registry();
                 return operations;

@@ -94,7 +94,7 @@ final class AutoVerbs extends Menu {
         List<String> words = new ArrayList<>();
 
         final ServiceView found() {
-            List<ServiceView> all = session().await(operations().services());
+            List<ServiceView> all = session().await(operations().services().listServices());
             String name = words.get(words.size() - 1);
             List<ServiceView> fitting = all.stream()
                     .filter(v -> v.service().name().equals(name))
@@ -112,8 +112,7 @@ final class AutoVerbs extends Menu {
         final Answer act(Requests.ServiceVerb verb) {
             ServiceView view = found();
             return session()
-                    .await(operations()
-                            .service(verb, view.group(), view.service().name(), operator()));
+                    .await(operations().services().service(verb, view.group(), view.service().name(), operator()));
         }
     }
 
@@ -251,7 +250,7 @@ final class AutoVerbs extends Menu {
                     true,
                     session().now().truncatedTo(ChronoUnit.SECONDS));
             AutoRules.with(definition, service);
-            return session().await(operations().createService(new Requests.NewService(group, service), operator()));
+            return session().await(operations().services().createService(new Requests.NewService(group, service), operator()));
         }
     }
 
@@ -273,7 +272,7 @@ final class AutoVerbs extends Menu {
                 known(group);
             }
             List<Kind> chosen = kinds.chosen();
-            List<ServiceView> shown = session().await(operations().services()).stream()
+            List<ServiceView> shown = session().await(operations().services().listServices()).stream()
                     .filter(v -> group == null || v.group().equals(group))
                     .filter(v -> chosen.isEmpty() || chosen.contains(v.service().kind()))
                     .toList();
@@ -405,7 +404,7 @@ final class AutoVerbs extends Menu {
         Answer run() {
             ServiceView view = found();
             return session()
-                    .await(operations().runService(view.group(), view.service().name(), operator()));
+                    .await(operations().services().runService(view.group(), view.service().name(), operator()));
         }
     }
 

@@ -49,17 +49,16 @@ final class BackupExport extends Verb {
     @Override
     Answer run() {
         String owner = appliance == null
-                ? session().await(operations().status()).appliance()
+                ? session().await(operations().appliance().status()).appliance()
                 : Names.appliance("appliance", appliance);
         Answer answer = session()
-                .await(operations()
-                        .exportBackup(
+                .await(operations().backups().exportBackup(
                                 owner,
                                 number == null ? OptionalLong.empty() : OptionalLong.of(BackupVerbs.sequence(number))));
         if (!(answer.body().orElse(null) instanceof String text)) {
             return answer;
         }
-        if (session().await(operations().readBackup(text, false)).body().orElse(null) instanceof Inventory inventory
+        if (session().await(operations().backups().readBackup(text, false)).body().orElse(null) instanceof Inventory inventory
                 && inventory.groups().isEmpty()) {
             return Answer.refused(
                     "This backup of " + owner

@@ -100,11 +100,11 @@ final class BackupRestore extends Verb {
 
     private Answer read() {
         if (file != null && appliance == null) {
-            return session().await(operations().readBackup(text(file), trustSigner));
+            return session().await(operations().backups().readBackup(text(file), trustSigner));
         }
         if (file == null && appliance != null && number != null) {
             return session()
-                    .await(operations().backup(Names.appliance("appliance", appliance), BackupVerbs.sequence(number)));
+                    .await(operations().backups().backup(Names.appliance("appliance", appliance), BackupVerbs.sequence(number)));
         }
         throw new Session.Usage("expected either APPLIANCE and NUMBER, or --file FILE; see: sfo backup list");
     }
@@ -139,13 +139,13 @@ final class BackupRestore extends Verb {
         if (!confirmed(render(changes), "Apply these changes to group " + group + "?")) {
             return Session.unchanged();
         }
-        Answer answer = session().await(operations().rollBack(backup, operator()));
+        Answer answer = session().await(operations().backups().rollBack(backup, operator()));
         return json ? answer.with(changes) : answer;
     }
 
     private Answer rebuild(GroupDefinition backup) {
         Optional<String> self =
-                Optional.of(session().await(operations().status()).appliance());
+                Optional.of(session().await(operations().appliance().status()).appliance());
         GroupDefinition here = DefinitionRules.withRebuilt(
                 backup,
                 new Requests.MembersChange(
@@ -156,7 +156,7 @@ final class BackupRestore extends Verb {
                         + self.get() + "?")) {
             return Session.unchanged();
         }
-        return follow("restore", group, news -> operations().recoverGroup(here, dryRun, operator(), news));
+        return follow("restore", group, news -> operations().backups().recoverGroup(here, dryRun, operator(), news));
     }
 
     private boolean confirmed(String preview, String question) {

@@ -38,7 +38,7 @@ final class BackupVerbs extends Menu {
     static final class Now extends LookVerbs.Look {
         @Override
         Answer run() {
-            return session().await(operations().backupNow());
+            return session().await(operations().backups().backupNow());
         }
 
         @Override
@@ -57,7 +57,7 @@ final class BackupVerbs extends Menu {
 
         @Override
         Answer run() {
-            Answer answer = session().await(operations().backups());
+            Answer answer = session().await(operations().backups().listBackups());
             return of.isEmpty() || !(answer.body().orElse(null) instanceof List<?> list)
                     ? answer
                     : answer.with(list.stream()
@@ -73,7 +73,7 @@ final class BackupVerbs extends Menu {
 
         final Answer fetch(String number) {
             Names.appliance("appliance", appliance);
-            return session().await(operations().backup(appliance, sequence(number)));
+            return session().await(operations().backups().backup(appliance, sequence(number)));
         }
     }
 
@@ -178,7 +178,7 @@ final class BackupVerbs extends Menu {
     static final class Verify extends LookVerbs.Look {
         @Override
         Answer run() {
-            return session().await(operations().verifyBackups());
+            return session().await(operations().backups().verifyBackups());
         }
 
         @Override

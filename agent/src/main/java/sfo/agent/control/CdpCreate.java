@@ -237,7 +237,7 @@ final class CdpCreate extends Verb {
         return follow(
                 "creation of volume " + volume,
                 group.name(),
-                news -> operations().createVolumes(request, operator(), news));
+                news -> operations().volumes().createVolumes(request, operator(), news));
     }
 
     private Requests.NewVolume volume(GroupDefinition group, String volume, long bytes, Map<String, String> below) {
@@ -256,7 +256,7 @@ final class CdpCreate extends Verb {
     }
 
     private List<Views.TravelView> found(GroupDefinition group) {
-        return CdpFound.look(this, session().await(operations().status()), group)
+        return CdpFound.look(this, session().await(operations().appliance().status()), group)
                 .found();
     }
 
@@ -311,8 +311,7 @@ final class CdpCreate extends Verb {
         return follow(
                         "creation of " + count,
                         group.name(),
-                        news -> operations()
-                                .createVolumes(
+                        news -> operations().volumes().createVolumes(
                                         new Requests.NewVolumes(group.name(), volumes, Optional.of(pattern)),
                                         operator(),
                                         news))

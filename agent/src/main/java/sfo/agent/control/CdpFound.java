@@ -51,8 +51,7 @@ final class CdpFound extends LookVerbs.Look {
     static DiscoveryView look(Verb verb, Views.StatusView status, GroupDefinition group) {
         String self = status.appliance();
         List<SurveyView> surveys = verb.session()
-                .await(verb.operations()
-                        .survey(
+                .await(verb.operations().appliance().survey(
                                 Stream.concat(Stream.of(self), group.members().stream())
                                         .distinct()
                                         .toList(),

@@ -70,7 +70,7 @@ final class CdpVerbs extends Menu {
                             .confirmed(question.replace("VOLUME", found.group().name() + "/" + found.volume()), yes)) {
                 return Session.unchanged();
             }
-            return session().await(operations().volume(verb, found.group().name(), found.volume(), operator()));
+            return session().await(operations().volumes().volume(verb, found.group().name(), found.volume(), operator()));
         }
 
         @Override

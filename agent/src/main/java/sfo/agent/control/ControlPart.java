@@ -1,4 +1,5 @@
 package sfo.agent.control;
+import sfo.agent.operations.Operations;
 
 import akka.actor.typed.javadsl.ActorContext;
 import java.io.IOException;

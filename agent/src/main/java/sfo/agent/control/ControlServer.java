@@ -1,4 +1,5 @@
 package sfo.agent.control;
+import sfo.agent.operations.Operations;
 
 import java.io.IOException;
 import java.net.ConnectException;

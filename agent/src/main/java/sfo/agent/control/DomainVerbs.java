@@ -72,7 +72,7 @@ final class DomainVerbs extends Menu {
             }
             DefinitionRules.withDomain(known(group), domain);
             return session()
-                    .await(operations().joinDomain(new Requests.Join(group, domain, user, password), operator()));
+                    .await(operations().shares().joinDomain(new Requests.Join(group, domain, user, password), operator()));
         }
     }
 
@@ -91,7 +91,7 @@ final class DomainVerbs extends Menu {
                     .confirmed("Remove group " + group + " from its domain? Domain users will lose access.", yes)) {
                 return Session.unchanged();
             }
-            return session().await(operations().leaveDomain(group, operator()));
+            return session().await(operations().shares().leaveDomain(group, operator()));
         }
     }
 }

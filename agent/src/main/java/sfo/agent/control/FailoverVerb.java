@@ -183,7 +183,7 @@ final class FailoverVerb extends FailoverVerbs.OnGroup {
                 dryRun,
                 fence,
                 skip.resolve(this, name));
-        Answer answer = follow("failover", name, news -> operations().failover(request, operator(), news));
+        Answer answer = follow("failover", name, news -> operations().failovers().failover(request, operator(), news));
         return json ? answer : withoutRepeatedReasons(answer);
     }
 

@@ -59,7 +59,7 @@ final class FailoverVerbs {
     static final class Check extends OnGroup {
         @Override
         Answer run() {
-            Answer answer = session().await(operations().check(group(group)));
+            Answer answer = session().await(operations().failovers().check(group(group)));
             // The text form of the report already lists its reasons.
             boolean listed = !json
                     && answer.body().orElse("") instanceof Views.CheckView report
@@ -81,7 +81,7 @@ final class FailoverVerbs {
 
         @Override
         Answer run() {
-            return session().await(operations().plan(group(group), undo));
+            return session().await(operations().failovers().plan(group(group), undo));
         }
 
         @Override
@@ -120,7 +120,7 @@ final class FailoverVerbs {
             return follow(
                     "undo",
                     name,
-                    news -> operations().undo(new Requests.Undo(name, acceptLoss, dryRun), operator(), news));
+                    news -> operations().failovers().undo(new Requests.Undo(name, acceptLoss, dryRun), operator(), news));
         }
     }
 
@@ -140,7 +140,7 @@ final class FailoverVerbs {
         Answer run() {
             String name = group(group);
             return follow(
-                    "resume", name, news -> operations().resume(name, skip.resolve(this, name), operator(), news));
+                    "resume", name, news -> operations().failovers().resume(name, skip.resolve(this, name), operator(), news));
         }
     }
 
@@ -156,7 +156,7 @@ final class FailoverVerbs {
     static final class Resolve extends OnGroup {
         @Override
         Answer run() {
-            return session().await(operations().resolve(group(group), operator()));
+            return session().await(operations().failovers().resolve(group(group), operator()));
         }
     }
 }

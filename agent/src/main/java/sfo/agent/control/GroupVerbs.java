@@ -74,7 +74,7 @@ final class GroupVerbs extends Menu {
             if (!session().confirmed("Create group " + group.name() + "?", yes)) {
                 return Session.unchanged();
             }
-            return follow("group creation", group.name(), news -> operations().createGroup(group, operator(), news));
+            return follow("group creation", group.name(), news -> operations().groups().createGroup(group, operator(), news));
         }
     }
 
@@ -208,11 +208,11 @@ final class GroupVerbs extends Menu {
             if (server != null) {
                 KernelServer asked = KernelServer.parse(server);
                 DefinitionRules.byKernel(group, asked, kernel != null);
-                return session().await(operations().byKernel(group.name(), asked, kernel != null, operator()));
+                return session().await(operations().groups().byKernel(group.name(), asked, kernel != null, operator()));
             }
             if (pattern != null) {
                 DefinitionRules.withoutPattern(group, pattern);
-                return session().await(operations().forgetPattern(group.name(), pattern, operator()));
+                return session().await(operations().groups().forgetPattern(group.name(), pattern, operator()));
             }
             if (lease == null && more.isEmpty() && fewer.isEmpty()) {
                 return changeMac(group);
@@ -225,8 +225,8 @@ final class GroupVerbs extends Menu {
         }
 
         private Answer changeTerms(GroupDefinition group) {
-            List<String> known = new ArrayList<>(operations().appliances());
-            known.addAll(operations().witnesses());
+            List<String> known = new ArrayList<>(operations().appliance().appliances());
+            known.addAll(operations().appliance().witnesses());
             Requests.TermsChange change = new Requests.TermsChange(
                     group.name(),
                     lease == null ? Optional.empty() : Optional.of(GroupWizard.leaseOrOff(lease)),
@@ -245,7 +245,7 @@ final class GroupVerbs extends Menu {
             if (!session().confirmed(question, yes)) {
                 return Session.unchanged();
             }
-            return follow("change", group.name(), news -> operations().changeTerms(change, operator(), news));
+            return follow("change", group.name(), news -> operations().groups().changeTerms(change, operator(), news));
         }
 
         private Answer changeMac(GroupDefinition group) {
@@ -270,7 +270,7 @@ final class GroupVerbs extends Menu {
             if (!session().confirmed(question, yes)) {
                 return Session.unchanged();
             }
-            return session().await(operations().setMac(group.name(), chosen.slot(), choice, operator()));
+            return session().await(operations().groups().setMac(group.name(), chosen.slot(), choice, operator()));
         }
 
         private String askedMac(FailoverInterface chosen) {
@@ -311,7 +311,7 @@ final class GroupVerbs extends Menu {
                 return Session.unchanged();
             }
             return follow(
-                    "group removal", group.name(), news -> operations().destroyGroup(group.name(), operator(), news));
+                    "group removal", group.name(), news -> operations().groups().destroyGroup(group.name(), operator(), news));
         }
     }
 }

@@ -49,7 +49,7 @@ final class GroupWizard {
     }
 
     GroupDraft complete(@Nullable String givenName, GroupForm form) {
-        List<String> known = session.operations().appliances();
+        List<String> known = session.operations().appliance().appliances();
         refuseIfMissing(givenName, form);
         String name = givenName != null
                 ? Names.name("group", givenName)
@@ -57,7 +57,7 @@ final class GroupWizard {
         List<String> members = form.members.isEmpty()
                 ? session.ask("members", String.join(" ", known), t -> GroupDraft.members(split(t), known))
                 : GroupDraft.members(form.members, known);
-        List<Views.SurveyView> surveys = session.await(session.operations().survey(members));
+        List<Views.SurveyView> surveys = session.await(session.operations().appliance().survey(members));
         String home = home(form.home, members);
         if (form.nics.isEmpty() && canAsk) {
             session.console.err(Tables.surveys(surveys, session.console.width()));
@@ -77,7 +77,7 @@ final class GroupWizard {
     private Map<InetAddress, String> taken(String name) {
         Map<InetAddress, String> taken = new LinkedHashMap<>();
         for (Views.GroupView group :
-                session.await(session.operations().status()).groups()) {
+                session.await(session.operations().appliance().status()).groups()) {
             if (!group.definition().name().equals(name)) {
                 for (FailoverInterface slot : group.definition().interfaces()) {
                     slot.addresses()
@@ -136,8 +136,8 @@ final class GroupWizard {
 
     /** Asked for only where there is an agent that does nothing else. */
     private List<String> witnesses(GroupForm form, boolean led) {
-        List<String> onlyVote = session.operations().witnesses();
-        List<String> known = new ArrayList<>(session.operations().appliances());
+        List<String> onlyVote = session.operations().appliance().witnesses();
+        List<String> known = new ArrayList<>(session.operations().appliance().appliances());
         known.addAll(onlyVote);
         if (!form.witnesses.isEmpty() || !led || onlyVote.isEmpty()) {
             return GroupDraft.witnesses(form.witnesses, known);

@@ -1,4 +1,5 @@
 package sfo.agent.control;
+import sfo.agent.operations.BackupOperations;
 
 import java.util.List;
 import java.util.Optional;
@@ -31,7 +32,7 @@ final class LookVerbs {
         }
 
         final Views.StatusView status(@Nullable String group) {
-            Views.StatusView status = session().await(operations().status());
+            Views.StatusView status = session().await(operations().appliance().status());
             if (group == null) {
                 return status;
             }
@@ -59,8 +60,8 @@ final class LookVerbs {
 
         /** Empty if the backups cannot be listed promptly: a slow disk must not delay the status. */
         private Optional<List<Views.BackupView>> backups() {
-            CompletableFuture<Optional<Object>> listed = CompletableFuture.completedFuture(operations())
-                    .thenCompose(Operations::backups)
+            CompletableFuture<Optional<Object>> listed = CompletableFuture.completedFuture(operations().backups())
+                    .thenCompose(BackupOperations::listBackups)
                     .thenApply(Answer::body)
                     .exceptionally(e -> Optional.empty())
                     .completeOnTimeout(Optional.empty(), BACKUP_LIST_MILLIS, TimeUnit.MILLISECONDS);
@@ -160,7 +161,7 @@ final class LookVerbs {
         @Override
         Answer run() {
             return session()
-                    .await(operations().history(Optional.ofNullable(group).map(g -> Names.name("group", g))));
+                    .await(operations().failovers().history(Optional.ofNullable(group).map(g -> Names.name("group", g))));
         }
 
         @Override
@@ -189,7 +190,7 @@ final class LookVerbs {
 
         @Override
         Answer run() {
-            return session().await(operations().checkpoint(group(group)));
+            return session().await(operations().failovers().checkpoint(group(group)));
         }
     }
 
@@ -211,7 +212,7 @@ final class LookVerbs {
         Answer run() {
             return Answer.done(
                     "",
-                    operations().plugins().stream()
+                    operations().appliance().plugins().stream()
                             .filter(p -> !usable || p.usable())
                             .toList());
         }

@@ -76,17 +76,17 @@ final class MembersVerbs {
             if (override != null && override.isBlank()) {
                 throw new Invalid("--override", override, "a non-empty reason, which is recorded in the history");
             }
-            in.filter(appliance -> !operations().appliances().contains(appliance))
+            in.filter(appliance -> !operations().appliance().appliances().contains(appliance))
                     .ifPresent(appliance -> {
                         throw new Invalid(
-                                "member", appliance, oneOf(operations().appliances()));
+                                "member", appliance, oneOf(operations().appliance().appliances()));
                     });
             if (!session().confirmed(question, yes)) {
                 return Session.unchanged();
             }
             Requests.MembersChange change =
                     new Requests.MembersChange(name, out, in, nics, backing, Optional.ofNullable(override), wipes());
-            return follow("change", name, news -> operations().changeMembers(change, operator(), news));
+            return follow("change", name, news -> operations().groups().changeMembers(change, operator(), news));
         }
     }
 

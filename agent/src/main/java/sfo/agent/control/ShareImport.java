@@ -96,7 +96,7 @@ final class ShareImport extends Verb {
         }
         Requests.NewShares shares = new Requests.NewShares(
                 group, view.shares().stream().map(Import.Taken::share).toList());
-        Answer answer = session().await(operations().createShares(shares, operator()));
+        Answer answer = session().await(operations().shares().createShares(shares, operator()));
         // who was asked has seen it
         return yes || json ? answer.with(view) : answer;
     }
@@ -117,14 +117,14 @@ final class ShareImport extends Verb {
             places.add(new Root("", volume(volume, definition), ""));
         }
         for (Volume each : definition.volumes()) {
-            places.add(new Root(operations().mountPoint(group, each.name()).toString(), each.name(), ""));
+            places.add(new Root(operations().volumes().mountPoint(group, each.name()).toString(), each.name(), ""));
         }
         return places;
     }
 
     /** Where the volume is not mounted, nobody can know. */
     private boolean isThere(Requests.NewShare share) {
-        Path mounted = operations().mountPoint(group, share.volume());
+        Path mounted = operations().volumes().mountPoint(group, share.volume());
         return !Files.isDirectory(mounted) || Files.isDirectory(mounted.resolve(share.path()));
     }
 

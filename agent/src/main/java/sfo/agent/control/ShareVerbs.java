@@ -142,7 +142,7 @@ final class ShareVerbs extends Menu {
             // the rules of a share, applied before anything is sent
             share.as(1);
             return session()
-                    .await(operations().createShares(new Requests.NewShares(group, List.of(share)), operator()));
+                    .await(operations().shares().createShares(new Requests.NewShares(group, List.of(share)), operator()));
         }
     }
 
@@ -244,8 +244,7 @@ final class ShareVerbs extends Menu {
             }
             Share.Protocol protocol = protocol(named(known(group)));
             return session()
-                    .await(operations()
-                            .changeShare(
+                    .await(operations().shares().changeShare(
                                     new Requests.ShareChange(
                                             group, name, protocol, only, Optional.ofNullable(guest), allowed, options),
                                     operator()));
@@ -263,7 +262,7 @@ final class ShareVerbs extends Menu {
             if (!session().confirmed("Remove " + protocol + " share " + name + " from group " + group + "?", yes)) {
                 return Session.unchanged();
             }
-            return session().await(operations().destroyShare(group, protocol, name, operator()));
+            return session().await(operations().shares().destroyShare(group, protocol, name, operator()));
         }
     }
 }

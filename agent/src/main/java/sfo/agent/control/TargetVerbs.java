@@ -157,8 +157,7 @@ final class TargetVerbs extends Menu {
             String on = volume(volume, definition);
             List<NewLun> luns = luns(on, sizes.isEmpty() ? List.of(askedSize()) : sizes);
             return session()
-                    .await(operations()
-                            .createTarget(
+                    .await(operations().targets().createTarget(
                                     new Requests.NewTarget(
                                             group,
                                             name,
@@ -331,8 +330,7 @@ final class TargetVerbs extends Menu {
                 return Session.unchanged();
             }
             return session()
-                    .await(operations()
-                            .changeTarget(
+                    .await(operations().targets().changeTarget(
                                     new Requests.TargetChange(group, name, who, from, more, List.copyOf(removed), chap),
                                     operator()));
         }
@@ -349,7 +347,7 @@ final class TargetVerbs extends Menu {
             if (!session().confirmed("Remove target " + name + " from group " + group + "?", yes)) {
                 return Session.unchanged();
             }
-            return session().await(operations().destroyTarget(group, name, operator()));
+            return session().await(operations().targets().destroyTarget(group, name, operator()));
         }
     }
 }

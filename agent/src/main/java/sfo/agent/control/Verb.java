@@ -1,4 +1,5 @@
 package sfo.agent.control;
+import sfo.agent.operations.Operations;
 
 import java.util.List;
 import java.util.Optional;
@@ -123,7 +124,7 @@ abstract class Verb implements Callable<Integer> {
     }
 
     final List<Views.GroupView> groups() {
-        return session().await(operations().status()).groups();
+        return session().await(operations().appliance().status()).groups();
     }
 
     /** The group's name: as given, or the only one that there is, or as answered. */

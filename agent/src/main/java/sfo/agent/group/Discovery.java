@@ -25,18 +25,18 @@ import sfo.protocol.model.Reason;
  * whatever else was asked for, is done, so that only its answer waits for it; and for the status, the first time and then once a minute.
  */
 final class Discovery {
-    static final Duration LIMIT = Duration.ofSeconds(2);
+    private static final Duration LIMIT = Groups.STORAGE_SCAN;
     private static final Duration FRESH = Duration.ofMinutes(1);
 
     private record Look(long began, List<GroupDefinition> held, CompletionStage<List<StorageView>> storage) {}
 
     private final StepRunner runner;
-    private final AgentOperations operations;
+    private final GroupAccess access;
     private Look last = new Look(0, List.of(), CompletableFuture.completedFuture(List.of()));
 
-    Discovery(StepRunner runner, AgentOperations operations) {
+    Discovery(StepRunner runner, GroupAccess access) {
         this.runner = runner;
-        this.operations = operations;
+        this.access = access;
     }
 
     private CompletionStage<List<StorageView>> look(Set<String> patterns) {
@@ -69,7 +69,7 @@ final class Discovery {
 
     /** The answer to what was asked of a group, with what was found beside it. */
     CompletionStage<Answer> beside(String group, CompletionStage<Answer> asked) {
-        return asked.thenCompose(answer -> operations
+        return asked.thenCompose(answer -> access
                 .snapshots()
                 .thenCompose(known -> findings(known, group))
                 .exceptionally(e -> List.of(DiscoveryRules.unknown(

@@ -31,17 +31,17 @@ final class GroupRecovery {
 
     private final AgentContext agent;
     private final GroupsPart part;
-    private final AgentOperations operations;
+    private final GroupAccess access;
 
-    GroupRecovery(AgentContext agent, GroupsPart part, AgentOperations operations) {
+    GroupRecovery(AgentContext agent, GroupsPart part, GroupAccess access) {
         this.agent = agent;
         this.part = part;
-        this.operations = operations;
+        this.access = access;
     }
 
     CompletionStage<Answer> recover(GroupDefinition group, boolean dryRun, Operator by, Consumer<Progress> progress) {
-        return operations
-                .survey(List.of(operations.self()))
+        return access
+                .survey(List.of(access.self()))
                 .thenCompose(surveys -> part.runner().blocking(() -> {
                     List<String> flaws = new ArrayList<>(peersThatKnow(group));
                     surveys.forEach(survey -> flaws.addAll(DefinitionRules.flaws(group, survey)));
@@ -60,12 +60,12 @@ final class GroupRecovery {
                 .handle((generation, e) -> {
                     if (e != null) {
                         return completedFuture(Answer.refused(
-                                "Group " + group.name() + " cannot be restored: " + MemberOperations.why(e),
+                                "Group " + group.name() + " cannot be restored: " + Failures.why(e),
                                 List.of()));
                     }
                     return dryRun
                             ? completedFuture(Answer.done("Dry run: no changes were made."))
-                            : operations.wish(group.name(), true, new Wish.Restore(group, generation, by), progress);
+                            : access.wish(group.name(), true, new Wish.Restore(group, generation, by), progress);
                 })
                 .thenCompose(answer -> answer);
     }
@@ -91,15 +91,15 @@ final class GroupRecovery {
         mirror.recover(group.name(), volume, call);
         // The lowest claim that is accepted, and the same one if the command is repeated.
         Claim recorded = mirror.state(group.name(), volume, call).claim();
-        Claim claim = recorded.isNone() ? new Claim(1, operations.self(), "recovery") : recorded;
-        Resource.PrimaryVolume primary = new Resource.PrimaryVolume(group.name(), volume, operations.self(), claim);
+        Claim claim = recorded.isNone() ? new Claim(1, access.self(), "recovery") : recorded;
+        Resource.PrimaryVolume primary = new Resource.PrimaryVolume(group.name(), volume, access.self(), claim);
         Facts before = mirror.primary().inspect(primary, call);
         try {
             mirror.primary().apply(primary, call);
             Resource mount = Planner.fileSystem(
                     group.name(),
                     volume,
-                    operations.mountPoint(group.name(), volume.name()).toString(),
+                    access.mountPoint(group.name(), volume.name()).toString(),
                     Claim.NONE);
             tryMount(
                     part.host().adapters().stream()

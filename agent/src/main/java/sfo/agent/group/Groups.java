@@ -46,6 +46,9 @@ import sfo.protocol.peer.SurveyMessage;
  * {@link Mirrors} and the {@link Services}. Takes what peers send about groups, mirrors and surveys, hence any kind of message.
  */
 public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Groups.Known> {
+    /** The time limit for listing the storage of this appliance. */
+    static final Duration STORAGE_SCAN = Duration.ofSeconds(2);
+
     /** Its name below {@code /user/agent}. */
     public static final String NAME = "groups";
 
@@ -315,7 +318,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                                         .isPresent()))
                 .orElseGet(() -> CompletableFuture.completedFuture(List.of()));
         CompletionStage<List<StorageView>> storage = around.runner()
-                .blocking(() -> around.host().storage(kind -> withStorage, Call.within(Discovery.LIMIT)));
+                .blocking(() -> around.host().storage(kind -> withStorage, Call.within(STORAGE_SCAN)));
         around.runner()
                 .blocking(() -> new SurveyView(
                         around.self(),

@@ -31,14 +31,14 @@ final class HealthChecks {
     private static final Duration LIMIT = Duration.ofSeconds(2);
 
     private final GroupsPart part;
-    private final AgentOperations operations;
+    private final GroupAccess access;
 
     /** At most one probe for each group, so that a hung volume blocks only one thread. */
     private final Map<String, CompletableFuture<List<Reason>>> probes = new ConcurrentHashMap<>();
 
-    HealthChecks(GroupsPart part, AgentOperations operations) {
+    HealthChecks(GroupsPart part, GroupAccess access) {
         this.part = part;
-        this.operations = operations;
+        this.access = access;
     }
 
     /** What clients cannot use of a group that is served here. */
@@ -55,7 +55,7 @@ final class HealthChecks {
                                 : part.runner()
                                         .blocking(() -> part.host().unusable(group, Call.within(LIMIT)))
                                         .toCompletableFuture())
-                .exceptionally(e -> incomplete(MemberOperations.why(e)))
+                .exceptionally(e -> incomplete(Failures.why(e)))
                 .completeOnTimeout(
                         incomplete("timed out waiting for the group's volumes"),
                         LIMIT.toMillis(),
@@ -65,7 +65,7 @@ final class HealthChecks {
     }
 
     private List<Reason> incomplete(String why) {
-        return List.of(HostRules.incomplete(operations.self(), why));
+        return List.of(HostRules.incomplete(access.self(), why));
     }
 
     /** Adds the resources that were left offline to the answer of a command that succeeded. */
@@ -73,10 +73,10 @@ final class HealthChecks {
         if (answer.exit() != ExitCode.DONE) {
             return completedFuture(answer);
         }
-        return operations
+        return access
                 .snapshot(group)
                 .thenCompose(this::unusable)
-                .exceptionally(e -> incomplete(MemberOperations.why(e)))
+                .exceptionally(e -> incomplete(Failures.why(e)))
                 .thenApply(found ->
                         found.stream().noneMatch(reason -> reason.code().equals(SkipRules.OFFLINE))
                                 ? answer.besides(found)
@@ -93,13 +93,13 @@ final class HealthChecks {
         if (!(answer.body().orElse("") instanceof Views.CheckView check)) {
             return completedFuture(answer);
         }
-        String self = operations.self();
-        return operations.snapshot(check.group()).thenCompose(known -> {
+        String self = access.self();
+        return access.snapshot(check.group()).thenCompose(known -> {
             GroupDefinition group = known.state().definition().orElseThrow();
             List<String> asked = group.members().stream()
                     .filter(member -> member.equals(self) || known.heard().contains(member))
                     .toList();
-            return operations.survey(asked, false, Optional.of(group)).thenApply(surveys -> {
+            return access.survey(asked, false, Optional.of(group)).thenApply(surveys -> {
                 List<Reason> reasons = SurveyRules.forCheck(known, self, check.reasons(), asked, surveys);
                 List<String> surveyed =
                         surveys.stream().map(Views.SurveyView::appliance).toList();
@@ -109,21 +109,21 @@ final class HealthChecks {
                         known.standing() == Standing.HOLDS,
                         reasons,
                         check.dossier(),
-                        PassedChecks.of(known, self, surveyed, operations.fenceable(), reasons));
+                        PassedChecks.of(known, self, surveyed, access.fenceable(), reasons));
             });
         });
     }
 
     /** What would make an undo fail after it has interrupted clients. */
     CompletionStage<List<Reason>> undoObstacles(String name) {
-        return operations.snapshot(name).thenCompose(known -> {
+        return access.snapshot(name).thenCompose(known -> {
             if (known.standing() != Standing.HOLDS) {
                 return completedFuture(List.of());
             }
             GroupDefinition group = known.state().definition().orElseThrow();
             return part.runner()
                     .blocking(() -> part.host().busyMounts(group))
-                    .exceptionally(e -> incomplete(MemberOperations.why(e)))
+                    .exceptionally(e -> incomplete(Failures.why(e)))
                     .thenCombine(
                             obstaclesAtHome(group, known.heard()),
                             (busy, home) ->
@@ -132,13 +132,13 @@ final class HealthChecks {
     }
 
     private CompletionStage<List<Reason>> obstaclesAtHome(GroupDefinition group, List<String> heard) {
-        if (group.home().equals(operations.self())) {
+        if (group.home().equals(access.self())) {
             return completedFuture(List.of());
         }
-        return operations
+        return access
                 .survey(heard.stream().filter(group.home()::equals).toList(), false, Optional.of(group))
                 .thenCombine(
-                        operations.members(),
+                        access.members(),
                         (surveys, members) -> surveys.isEmpty()
                                 ? UndoRules.mayReturn(group.home(), Optional.empty(), group.name())
                                 : Stream.concat(

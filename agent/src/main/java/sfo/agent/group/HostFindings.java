@@ -48,7 +48,7 @@ final class HostFindings {
                         .blocking(probe)
                         .toCompletableFuture()
                         .completeOnTimeout(incomplete("a probe timed out"), LIMIT.toMillis(), TimeUnit.MILLISECONDS)
-                        .exceptionally(e -> incomplete(MemberOperations.why(e))))
+                        .exceptionally(e -> incomplete(Failures.why(e))))
                 .reduce(
                         completedFuture(List.of()),
                         (all, next) -> all.thenCombine(

@@ -24,30 +24,30 @@ final class MemberRebuild {
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
     private final GroupsPart part;
-    private final AgentOperations operations;
+    private final GroupAccess access;
     private final Replicas replicas;
 
-    MemberRebuild(GroupsPart part, AgentOperations operations) {
+    MemberRebuild(GroupsPart part, GroupAccess access) {
         this.part = part;
-        this.operations = operations;
-        this.replicas = new Replicas(part, operations);
+        this.access = access;
+        this.replicas = new Replicas(part, access);
     }
 
     CompletionStage<Answer> rebuild(Requests.MembersChange c, Operator by) {
         String member = c.in().orElseThrow();
-        return operations.snapshot(c.group()).thenCompose(known -> {
+        return access.snapshot(c.group()).thenCompose(known -> {
             GroupDefinition after =
                     DefinitionRules.withRebuilt(known.state().definition().orElseThrow(), c);
-            boolean self = member.equals(operations.self());
+            boolean self = member.equals(access.self());
             if (self && known.standing() == Standing.HOLDS) {
                 return refused(member + " is the active appliance, and only a standby can be rebuilt");
             }
             boolean renames = self && !(c.nics().isEmpty() && c.backing().isEmpty());
-            Optional<Answer> refusal = renames ? Optional.empty() : operations.notNow(c.group(), known);
+            Optional<Answer> refusal = renames ? Optional.empty() : access.notNow(c.group(), known);
             if (refusal.isPresent()) {
                 return completedFuture(refusal.get());
             }
-            return operations.survey(List.of(member)).thenCompose(surveys -> {
+            return access.survey(List.of(member)).thenCompose(surveys -> {
                 List<String> flaws = surveys.isEmpty()
                         ? List.of(member + " is not responding; start its agent")
                         : DefinitionRules.flaws(after, surveys.get(0));
@@ -83,7 +83,7 @@ final class MemberRebuild {
                 .thenCompose(released -> define(c, by))
                 .exceptionally(e -> Answer.of(
                         ExitCode.NEEDS_ATTENTION,
-                        "The rebuild is incomplete: " + MemberOperations.why(e)
+                        "The rebuild is incomplete: " + Failures.why(e)
                                 + ". Fix the cause and repeat the command."));
     }
 
@@ -103,7 +103,7 @@ final class MemberRebuild {
     }
 
     private CompletionStage<Answer> define(Requests.MembersChange c, Operator by) {
-        return operations.change(
+        return access.change(
                 c.group(),
                 d -> DefinitionRules.withRebuilt(d, c),
                 "Member " + c.in().orElseThrow() + " is set up again. To follow its resync, run: sfo cdp show "

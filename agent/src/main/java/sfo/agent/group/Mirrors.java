@@ -530,7 +530,7 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
         getContext()
                 .pipeToSelf(
                         around.runner().blocking(() -> {
-                            Replicas.carryOut(mirror(), m);
+                            ReplicaRequests.carryOut(mirror(), m);
                             return "";
                         }),
                         (nothing, e) -> {

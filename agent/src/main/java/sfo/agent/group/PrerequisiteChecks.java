@@ -13,10 +13,10 @@ import sfo.protocol.model.Reason;
 
 /** Asks a group's members what they have installed, before a change. */
 final class PrerequisiteChecks {
-    private final AgentOperations operations;
+    private final GroupAccess access;
 
-    PrerequisiteChecks(AgentOperations operations) {
-        this.operations = operations;
+    PrerequisiteChecks(GroupAccess access) {
+        this.access = access;
     }
 
     /** Runs {@code change} unless a member lacks something that it needs. */
@@ -33,13 +33,13 @@ final class PrerequisiteChecks {
 
     /** Leaves out failed members, so that commands do not wait for them during an outage. */
     private CompletionStage<List<Views.SurveyView>> surveyReachable(List<String> appliances) {
-        return operations.members().thenCompose(members -> {
+        return access.members().thenCompose(members -> {
             List<String> reachable = new ArrayList<>(appliances);
             members.stream()
                     .filter(member -> !member.self()
                             && List.of("unreachable", "down", "absent").contains(member.state()))
                     .forEach(member -> reachable.remove(member.appliance()));
-            return operations.survey(reachable);
+            return access.survey(reachable);
         });
     }
 }

@@ -28,15 +28,14 @@ import sfo.protocol.peer.MirrorMessage.PrepareReplica.Action;
 
 /** Checks, creates and discards the backings of volumes, on this appliance and on peers. */
 final class Replicas {
-    private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final Duration PEER = Duration.ofSeconds(10);
 
     private final GroupsPart part;
-    private final AgentOperations operations;
+    private final GroupAccess access;
 
-    Replicas(GroupsPart part, AgentOperations operations) {
+    Replicas(GroupsPart part, GroupAccess access) {
         this.part = part;
-        this.operations = operations;
+        this.access = access;
     }
 
     /** Runs {@code next} if every member's backing may be used. No disk is wiped before all have been checked. */
@@ -46,7 +45,7 @@ final class Replicas {
             List<Volume> volumes,
             boolean wipe,
             Supplier<CompletionStage<Answer>> next) {
-        return operations.survey(members).thenCompose(surveys -> {
+        return access.survey(members).thenCompose(surveys -> {
             List<String> older = older(surveys);
             List<Reason> upgrades = older.stream()
                     .filter(member -> volumes.stream().anyMatch(volume -> ReplicaRules.needsSafeguards(volume, member)))
@@ -96,7 +95,7 @@ final class Replicas {
 
     /** Fails with the reasons of all members that refuse. */
     CompletionStage<Void> create(String group, List<String> members, List<Volume> volumes) {
-        return askAll(members, volumes, volume -> new MirrorMessage.CreateReplica(operations.self(), group, volume))
+        return askAll(members, volumes, volume -> new MirrorMessage.CreateReplica(access.self(), group, volume))
                 .thenAccept(faults -> {
                     if (!faults.isEmpty()) {
                         throw new IllegalStateException(String.join("; ", faults));
@@ -112,7 +111,7 @@ final class Replicas {
     private CompletionStage<List<String>> prepare(
             String group, List<String> members, List<Volume> volumes, Action action) {
         return askAll(
-                members, volumes, volume -> new MirrorMessage.PrepareReplica(operations.self(), group, volume, action));
+                members, volumes, volume -> new MirrorMessage.PrepareReplica(access.self(), group, volume, action));
     }
 
     private CompletionStage<List<String>> askAll(
@@ -128,10 +127,10 @@ final class Replicas {
     }
 
     private CompletableFuture<Optional<String>> ask(String member, Volume volume, MirrorMessage request) {
-        if (member.equals(operations.self())) {
+        if (member.equals(access.self())) {
             return part.runner()
                     .blocking(() -> {
-                        carryOut(part.host().mirror(), request);
+                        ReplicaRequests.carryOut(part.host().mirror(), request);
                         return Optional.<String>empty();
                     })
                     .exceptionally(e -> Optional.of(String.valueOf(e.getMessage())))
@@ -143,25 +142,5 @@ final class Replicas {
                 Optional.of("the agent did not respond within " + PEER.toSeconds() + " s"),
                 PEER.toMillis(),
                 TimeUnit.MILLISECONDS);
-    }
-
-    /** Carries out a request on this appliance. Blocks. */
-    static void carryOut(Mirror mirror, MirrorMessage request) throws HostException {
-        Call call = Call.within(LIMIT);
-        if (request instanceof MirrorMessage.CreateReplica m) {
-            mirror.create(m.group(), m.volume(), call);
-        } else if (request instanceof MirrorMessage.PrepareReplica m) {
-            switch (m.action()) {
-                case CHECK -> mirror.checkBacking(m.group(), m.volume(), false, call);
-                case CHECK_FOR_WIPE -> mirror.checkBacking(m.group(), m.volume(), true, call);
-                case WIPE -> mirror.wipeBacking(m.group(), m.volume(), call);
-                case DISCARD -> {
-                    MirrorState state = mirror.state(m.group(), m.volume(), call);
-                    if (state.sync() == MirrorState.Sync.NEW && !ReplicaRules.isMissing(state)) {
-                        mirror.destroy(m.group(), m.volume(), call);
-                    }
-                }
-            }
-        }
     }
 }

@@ -1,4 +1,5 @@
 package sfo.agent.control;
+import sfo.agent.operations.Operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

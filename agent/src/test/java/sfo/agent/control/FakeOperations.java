@@ -1,4 +1,13 @@
 package sfo.agent.control;
+import sfo.agent.operations.BackupOperations;
+import sfo.agent.operations.ServiceOperations;
+import sfo.agent.operations.TargetOperations;
+import sfo.agent.operations.ShareOperations;
+import sfo.agent.operations.VolumeOperations;
+import sfo.agent.operations.FailoverOperations;
+import sfo.agent.operations.GroupOperations;
+import sfo.agent.operations.ApplianceOperations;
+import sfo.agent.operations.Operations;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -37,7 +46,7 @@ import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 
 /** A fake agent on b, the standby of group g1, which is active on a. Records the requests that it receives. */
-final class FakeOperations implements Operations {
+final class FakeOperations implements Operations, ApplianceOperations, GroupOperations, FailoverOperations, VolumeOperations, ShareOperations, TargetOperations, ServiceOperations, BackupOperations {
     static final Instant NOW = Instant.parse("2026-11-22T12:00:00Z");
     static final GroupDefinition G1 = group("g1");
 
@@ -257,7 +266,7 @@ final class FakeOperations implements Operations {
     }
 
     @Override
-    public CompletionStage<List<Views.ServiceView>> services() {
+    public CompletionStage<List<Views.ServiceView>> listServices() {
         return completedFuture(services);
     }
 
@@ -377,7 +386,7 @@ final class FakeOperations implements Operations {
     }
 
     @Override
-    public CompletionStage<Answer> backups() {
+    public CompletionStage<Answer> listBackups() {
         return completedFuture(Answer.done("", List.of(backup(17), backup(16))));
     }
 
@@ -409,4 +418,21 @@ final class FakeOperations implements Operations {
         outcome = open;
         return open;
     }
+
+@Override public ApplianceOperations appliance() { return this; }
+
+@Override public GroupOperations groups() { return this; }
+
+@Override public FailoverOperations failovers() { return this; }
+
+@Override public VolumeOperations volumes() { return this; }
+
+@Override public ShareOperations shares() { return this; }
+
+@Override public TargetOperations targets() { return this; }
+
+@Override public ServiceOperations services() { return this; }
+
+@Override public BackupOperations backups() { return this; }
+
 }

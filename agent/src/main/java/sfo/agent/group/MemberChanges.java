@@ -17,29 +17,29 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Volume;
 
 /** {@code sfo group add|remove|replace}: who is a member, and where the other side of its mirrors is. */
-final class MemberOperations {
-    private final AgentOperations operations;
-    private final VolumeOperations volumes;
+final class MemberChanges {
+    private final GroupAccess access;
+    private final LocalVolumes volumes;
 
-    MemberOperations(AgentOperations operations, VolumeOperations volumes) {
-        this.operations = operations;
+    MemberChanges(GroupAccess access, LocalVolumes volumes) {
+        this.access = access;
         this.volumes = volumes;
     }
 
     CompletionStage<Answer> change(Requests.MembersChange c, Operator by, Consumer<Progress> progress) {
-        return operations.snapshot(c.group()).thenCompose(s -> {
-            Optional<Answer> refused = operations.notNow(c.group(), s);
+        return access.snapshot(c.group()).thenCompose(s -> {
+            Optional<Answer> refused = access.notNow(c.group(), s);
             if (refused.isPresent()) {
                 return CompletableFuture.completedFuture(refused.get());
             }
             GroupDefinition before = s.state().definition().orElseThrow();
             GroupDefinition after;
             try {
-                after = DefinitionRules.withMembers(before, c, operations.self());
+                after = DefinitionRules.withMembers(before, c, access.self());
             } catch (IllegalArgumentException e) {
                 return CompletableFuture.completedFuture(Answer.of(ExitCode.USAGE, String.valueOf(e.getMessage())));
             }
-            return operations
+            return access
                     .survey(after.on(after.terms()).voters().stream().toList())
                     .thenCompose(surveys -> {
                         List<String> flaws = DefinitionRules.flawsOfMembers(before, after, surveys);
@@ -70,16 +70,16 @@ final class MemberOperations {
         return volumes.replicas
                 .create(after.name(), c.in().stream().toList(), moving)
                 .thenCompose(made -> volumes.mirrored(after.name(), mirrored, false))
-                .thenCompose(ended -> operations.wish(
+                .thenCompose(ended -> access.wish(
                         after.name(),
                         false,
                         new Wish.Change(
-                                d -> DefinitionRules.withMembers(d, c, operations.self()),
+                                d -> DefinitionRules.withMembers(d, c, access.self()),
                                 "the members of group " + after.name() + " are " + String.join(", ", after.members()),
                                 by,
                                 c.override()),
                         news))
-                .exceptionally(e -> Answer.of(ExitCode.ROLLED_BACK, "no changes were made: " + why(e)))
+                .exceptionally(e -> Answer.of(ExitCode.ROLLED_BACK, "no changes were made: " + Failures.why(e)))
                 .thenCompose(answer -> volumes.mirrored(after.name(), mirrored, true)
                         .handle((begun, e) -> e == null ? answer : unmirrored(answer, after.name(), e)));
     }
@@ -88,10 +88,6 @@ final class MemberOperations {
     private static Answer unmirrored(Answer answer, String group, Throwable e) {
         return Answer.of(
                 ExitCode.NEEDS_ATTENTION,
-                answer.text() + "; failed to restart the group's mirrors: " + why(e) + "; see: sfo cdp show " + group);
-    }
-
-    static String why(Throwable e) {
-        return String.valueOf((e.getCause() == null ? e : e.getCause()).getMessage());
+                answer.text() + "; failed to restart the group's mirrors: " + Failures.why(e) + "; see: sfo cdp show " + group);
     }
 }

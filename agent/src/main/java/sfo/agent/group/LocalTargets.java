@@ -1,4 +1,35 @@
 package sfo.agent.group;
+import sfo.agent.operations.TargetOperations;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.AskPattern;
+import akka.pattern.StatusReply;
+import java.io.IOException;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
+import sfo.agent.backup.Backups;
+import sfo.agent.boot.AgentContext;
+import sfo.agent.boot.Journal;
+import sfo.agent.rules.DefinitionRules;
+import sfo.agent.rules.GroupRules.Standing;
+import sfo.agent.rules.GroupViews;
+import sfo.agent.rules.Planner;
+import sfo.agent.rules.RestoreRules;
+import sfo.agent.rules.UndoRules;
+import sfo.agent.rules.member.MemberRules;
+import sfo.agent.rules.member.Wish;
+import sfo.config.load.Settings;
+import sfo.protocol.control.Progress;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.Inventory;
+import sfo.protocol.model.KernelServer;
+import sfo.protocol.model.MacChoice;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Share;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,7 +54,7 @@ import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
 
 /** {@code sfo target}: the files of its disks first, on the holder's mounted volumes; then it is served like the rest. */
-final class TargetOperations {
+final class LocalTargets implements TargetOperations {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
     /**
@@ -45,28 +76,28 @@ final class TargetOperations {
     }
 
     private final GroupsPart part;
-    private final AgentOperations operations;
+    private final GroupAccess access;
 
-    TargetOperations(GroupsPart part, AgentOperations operations) {
+    LocalTargets(GroupsPart part, GroupAccess access) {
         this.part = part;
-        this.operations = operations;
+        this.access = access;
     }
 
-    CompletionStage<Answer> create(Requests.NewTarget n, Operator by) {
+    @Override public CompletionStage<Answer> createTarget(Requests.NewTarget n, Operator by) {
         return served(
                 n.group(),
-                d -> new Wanted(Optional.empty(), TargetRules.made(d, n, TargetOperations::serial), secret(n.chap())),
+                d -> new Wanted(Optional.empty(), TargetRules.made(d, n, LocalTargets::serial), secret(n.chap())),
                 "target " + n.name() + " was created",
                 by);
     }
 
-    CompletionStage<Answer> change(Requests.TargetChange c, Operator by) {
+    @Override public CompletionStage<Answer> changeTarget(Requests.TargetChange c, Operator by) {
         if (c.added().isEmpty() && c.chap().flatMap(chap -> chap).isEmpty()) {
             // No file is needed, so this works while the group is not served.
-            return operations.change(
+            return access.change(
                     c.group(),
                     d -> TargetRules.with(
-                            d, TargetRules.need(d, c.name()), TargetRules.changed(d, c, TargetOperations::serial)),
+                            d, TargetRules.need(d, c.name()), TargetRules.changed(d, c, LocalTargets::serial)),
                     "target " + c.name() + " was changed",
                     by);
         }
@@ -74,14 +105,14 @@ final class TargetOperations {
                 c.group(),
                 d -> new Wanted(
                         Optional.of(TargetRules.need(d, c.name())),
-                        TargetRules.changed(d, c, TargetOperations::serial),
+                        TargetRules.changed(d, c, LocalTargets::serial),
                         secret(c.chap().flatMap(chap -> chap))),
                 "target " + c.name() + " was changed",
                 by);
     }
 
-    CompletionStage<Answer> destroy(String group, String name, Operator by) {
-        return operations.change(
+    @Override public CompletionStage<Answer> destroyTarget(String group, String name, Operator by) {
+        return access.change(
                 group,
                 d -> TargetRules.without(d, name),
                 "target " + name + " was removed; its LUN files were not deleted",
@@ -99,7 +130,7 @@ final class TargetOperations {
 
     private CompletionStage<Answer> served(
             String group, Function<GroupDefinition, Wanted> wanted, String done, Operator by) {
-        return operations.ifPossible(
+        return access.ifPossible(
                 group, d -> wanted.apply(d).in(d), now -> serve(group, wanted.apply(now), done, by));
     }
 
@@ -108,7 +139,7 @@ final class TargetOperations {
         UnaryOperator<GroupDefinition> change = target::in;
         return part.runner()
                 .blocking(() -> make(group, target, made))
-                .thenCompose(text -> operations.change(group, change, done + text, by))
+                .thenCompose(text -> access.change(group, change, done + text, by))
                 .exceptionally(e -> Answer.of(
                         ExitCode.ROLLED_BACK,
                         "no changes were made: " + (e.getCause() == null ? e : e.getCause()).getMessage()))

@@ -1,4 +1,36 @@
 package sfo.agent.group;
+import sfo.agent.operations.ApplianceOperations;
+import sfo.agent.operations.ServiceOperations;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.AskPattern;
+import akka.pattern.StatusReply;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
+import sfo.agent.backup.Backups;
+import sfo.agent.boot.AgentContext;
+import sfo.agent.boot.Journal;
+import sfo.agent.rules.DefinitionRules;
+import sfo.agent.rules.GroupRules.Standing;
+import sfo.agent.rules.GroupViews;
+import sfo.agent.rules.Planner;
+import sfo.agent.rules.RestoreRules;
+import sfo.agent.rules.UndoRules;
+import sfo.agent.rules.member.MemberRules;
+import sfo.agent.rules.member.Wish;
+import sfo.config.load.Settings;
+import sfo.protocol.control.Progress;
+import sfo.protocol.model.Inventory;
+import sfo.protocol.model.KernelServer;
+import sfo.protocol.model.MacChoice;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Share;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -22,31 +54,33 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 
 /** {@code sfo auto}: definitions travel with the group; whoever holds it runs them. */
-final class AutoOperations {
+final class LocalServices implements ServiceOperations {
     private static final Duration LOOK = Duration.ofSeconds(3);
     private static final Duration LIMIT = Duration.ofSeconds(20);
 
     private final GroupsPart part;
-    private final AgentOperations operations;
+    private final GroupAccess access;
+private final ApplianceOperations appliance;
 
-    AutoOperations(GroupsPart part, AgentOperations operations) {
+    LocalServices(GroupsPart part, GroupAccess access, ApplianceOperations appliance) {
         this.part = part;
-        this.operations = operations;
+        this.access = access;
+this.appliance = appliance;
     }
 
-    CompletionStage<Answer> create(Requests.NewService n, Operator by) {
+    @Override public CompletionStage<Answer> createService(Requests.NewService n, Operator by) {
         String group = n.group();
         AutoService service = n.service();
         UnaryOperator<GroupDefinition> change = d -> AutoRules.with(d, service);
         String done =
                 "auto-service " + service.name() + " is scheduled; see: sfo auto show " + group + " " + service.name();
-        return operations.ifPossible(
+        return access.ifPossible(
                 group,
                 change,
                 now -> refusal(group, service)
                         .thenCompose(refusal -> refusal.isPresent()
                                 ? CompletableFuture.completedFuture(refusal.get())
-                                : operations.change(group, change, done, by)));
+                                : access.change(group, change, done, by)));
     }
 
     /** Why the service cannot run on this appliance. */
@@ -62,16 +96,16 @@ final class AutoOperations {
         });
     }
 
-    CompletionStage<Answer> change(Requests.ServiceVerb verb, String group, String name, Operator by) {
+    @Override public CompletionStage<Answer> service(Requests.ServiceVerb verb, String group, String name, Operator by) {
         Instant now = Instant.now();
         String what = "auto-service " + name;
         return switch (verb) {
             case ENABLE ->
-                operations.change(group, d -> AutoRules.enabled(d, name, true, now), what + " is enabled", by);
+                access.change(group, d -> AutoRules.enabled(d, name, true, now), what + " is enabled", by);
             case DISABLE ->
-                operations.change(group, d -> AutoRules.enabled(d, name, false, now), what + " is disabled", by);
+                access.change(group, d -> AutoRules.enabled(d, name, false, now), what + " is disabled", by);
             case DESTROY ->
-                operations.change(
+                access.change(
                         group,
                         d -> AutoRules.without(d, name),
                         what + " was removed; the snapshots and copies it created were not deleted",
@@ -80,9 +114,9 @@ final class AutoOperations {
     }
 
     /** Whether or not it is enabled. */
-    CompletionStage<Answer> run(String group, String name) {
-        return operations.snapshot(group).thenCompose(s -> {
-            Optional<Answer> refused = operations.notNow(group, s);
+    @Override public CompletionStage<Answer> runService(String group, String name, Operator by) {
+        return access.snapshot(group).thenCompose(s -> {
+            Optional<Answer> refused = access.notNow(group, s);
             if (refused.isPresent()) {
                 return CompletableFuture.completedFuture(refused.get());
             }
@@ -98,15 +132,15 @@ final class AutoOperations {
     }
 
     /** What this appliance runs. */
-    CompletionStage<Services.Shown> shown() {
+    static CompletionStage<Services.Shown> shown(GroupsPart part) {
         CompletableFuture<Services.Shown> reply = new CompletableFuture<>();
         part.registry().tell(new Groups.ToServices(new Services.Show(reply)));
         return reply.completeOnTimeout(Services.Shown.NOTHING, LOOK.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /** Of all groups that are known here. */
-    CompletionStage<List<Views.ServiceView>> list() {
-        return operations.status().thenCombine(shown(), (status, shown) -> {
+    @Override public CompletionStage<List<Views.ServiceView>> listServices() {
+        return appliance.status().thenCombine(shown(part), (status, shown) -> {
             List<Views.ServiceView> all = new ArrayList<>();
             for (Views.GroupView group : status.groups()) {
                 String name = group.definition().name();

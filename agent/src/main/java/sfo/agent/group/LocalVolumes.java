@@ -1,4 +1,30 @@
 package sfo.agent.group;
+import sfo.agent.operations.VolumeOperations;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.AskPattern;
+import akka.pattern.StatusReply;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
+import sfo.agent.backup.Backups;
+import sfo.agent.boot.Journal;
+import sfo.agent.rules.GroupRules.Standing;
+import sfo.agent.rules.Planner;
+import sfo.agent.rules.RestoreRules;
+import sfo.agent.rules.member.Wish;
+import sfo.config.load.Settings;
+import sfo.ops.api.HostException;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.Inventory;
+import sfo.protocol.model.KernelServer;
+import sfo.protocol.model.MacChoice;
+import sfo.protocol.model.Share;
 import sfo.protocol.model.VolumeKind;
 
 import java.time.Duration;
@@ -36,32 +62,32 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.PrimaryVolume;
 
 /** {@code sfo cdp}: volumes that come, go, and are mirrored again. */
-final class VolumeOperations {
+final class LocalVolumes implements VolumeOperations {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final Duration POLL = Duration.ofMillis(200);
 
     private final AgentContext agent;
     private final GroupsPart part;
-    private final AgentOperations operations;
+    private final GroupAccess access;
     final Replicas replicas;
 
     /** Groups in which volumes are being created. The clean-up after one failure must not remove another command's volume. */
     private final Set<String> creating = ConcurrentHashMap.newKeySet();
 
-    VolumeOperations(AgentContext agent, GroupsPart part, AgentOperations operations) {
+    LocalVolumes(AgentContext agent, GroupsPart part, GroupAccess access) {
         this.agent = agent;
         this.part = part;
-        this.operations = operations;
-        this.replicas = new Replicas(part, operations);
+        this.access = access;
+        this.replicas = new Replicas(part, access);
     }
 
-    CompletionStage<Answer> create(Requests.NewVolumes n, Operator by, Consumer<Progress> progress) {
+    @Override public CompletionStage<Answer> createVolumes(Requests.NewVolumes n, Operator by, Consumer<Progress> progress) {
         if (!creating.add(n.group())) {
             return CompletableFuture.completedFuture(MemberRules.busy(n.group(), "cdp create"));
         }
-        return CompletableFuture.completedFuture(operations)
-                .thenCompose(AgentOperations::snapshots)
-                .thenCompose(known -> operations
+        return CompletableFuture.completedFuture(access)
+                .thenCompose(GroupAccess::snapshots)
+                .thenCompose(known -> access
                         .snapshot(n.group())
                         .thenCompose(s -> create(n, s, Discovery.definitions(known, each -> true), by, progress)))
                 .whenComplete((answer, error) -> creating.remove(n.group()));
@@ -74,7 +100,7 @@ final class VolumeOperations {
             List<GroupDefinition> known,
             Operator by,
             Consumer<Progress> progress) {
-        Optional<Answer> refused = operations.notNow(n.group(), s);
+        Optional<Answer> refused = access.notNow(n.group(), s);
         if (refused.isPresent()) {
             return CompletableFuture.completedFuture(refused.get());
         }
@@ -85,7 +111,7 @@ final class VolumeOperations {
         } catch (IllegalArgumentException e) {
             return CompletableFuture.completedFuture(Answer.of(ExitCode.USAGE, String.valueOf(e.getMessage())));
         }
-        return operations.prerequisites.guard(
+        return access.prerequisites.guard(
                 group,
                 DefinitionRules.withVolumes(group, volumes, n.pattern()),
                 () -> replicas.ifUsable(
@@ -119,7 +145,7 @@ final class VolumeOperations {
         return replicas.create(
                         group.name(),
                         group.members().stream()
-                                .filter(m -> !m.equals(operations.self()))
+                                .filter(m -> !m.equals(access.self()))
                                 .toList(),
                         volumes)
                 .thenCompose(done -> part.runner().blocking(() -> {
@@ -128,7 +154,7 @@ final class VolumeOperations {
                     }
                     return "";
                 }))
-                .thenCompose(done -> operations.change(
+                .thenCompose(done -> access.change(
                         n.group(), d -> DefinitionRules.withVolumes(d, volumes, n.pattern()), made(n, volumes), by))
                 .exceptionally(e -> Answer.of(
                         ExitCode.ROLLED_BACK,
@@ -154,7 +180,7 @@ final class VolumeOperations {
         Call call = Call.within(LIMIT);
         host().mirror().adopt(group, volume, call);
         Adapter<PrimaryVolume> primary = host().mirror().primary();
-        PrimaryVolume resource = new PrimaryVolume(group, volume, operations.self(), claim);
+        PrimaryVolume resource = new PrimaryVolume(group, volume, access.self(), claim);
         Facts before = primary.inspect(resource, call);
         try {
             primary.apply(resource, call);
@@ -164,9 +190,9 @@ final class VolumeOperations {
         }
     }
 
-    CompletionStage<Answer> command(Requests.VolumeVerb verb, String group, String name, Operator by) {
-        return operations.snapshot(group).thenCompose(s -> {
-            Optional<Answer> refused = operations.notNow(group, s);
+    @Override public CompletionStage<Answer> volume(Requests.VolumeVerb verb, String group, String name, Operator by) {
+        return access.snapshot(group).thenCompose(s -> {
+            Optional<Answer> refused = access.notNow(group, s);
             if (refused.isPresent()) {
                 return CompletableFuture.completedFuture(refused.get());
             }
@@ -218,7 +244,7 @@ final class VolumeOperations {
                             return ended;
                         }))
                 .exceptionally(
-                        e -> Answer.of(ExitCode.ROLLED_BACK, "the resync was not started: " + MemberOperations.why(e)))
+                        e -> Answer.of(ExitCode.ROLLED_BACK, "the resync was not started: " + Failures.why(e)))
                 .thenCompose(answer -> mirrored(group, volume, true)
                         .thenApply(begun -> answer.exit() == ExitCode.DONE ? begun : answer));
     }
@@ -237,7 +263,7 @@ final class VolumeOperations {
 
     /** Reports success only once data flows to the replica. */
     private CompletionStage<Answer> awaitStart(String group, Volume volume, Call patience) {
-        return operations
+        return access
                 .snapshot(group)
                 .thenCompose(known -> part.runner()
                         .blocking(() -> host().mirror().state(group, volume, Call.within(LIMIT)))
@@ -282,7 +308,7 @@ final class VolumeOperations {
     }
 
     private CompletionStage<Answer> destroy(GroupDefinition group, Volume volume, Operator by) {
-        return operations
+        return access
                 .change(
                         group.name(),
                         d -> DefinitionRules.withoutVolume(d, volume.name()),
@@ -293,13 +319,13 @@ final class VolumeOperations {
                         : part.runner().blocking(() -> {
                             host().mirror().destroy(group.name(), volume, Call.within(LIMIT));
                             group.members().stream()
-                                    .filter(m -> !m.equals(operations.self()))
+                                    .filter(m -> !m.equals(access.self()))
                                     .forEach(m -> agent.peers()
                                             .tell(
                                                     m,
                                                     Groups.NAME,
                                                     new MirrorMessage.DestroyReplica(
-                                                            operations.self(), group.name(), volume)));
+                                                            access.self(), group.name(), volume)));
                             return answer;
                         }));
     }
@@ -307,4 +333,6 @@ final class VolumeOperations {
     private Host host() {
         return part.host();
     }
+
+@Override public Path mountPoint(String group, String volume) { return access.mountPoint(group, volume); }
 }

@@ -1,0 +1,37 @@
+package sfo.agent.operations;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.Progress;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.KernelServer;
+import sfo.protocol.model.MacChoice;
+import sfo.protocol.model.Share;
+
+/** What this appliance and its peers offer, and their state. */
+public interface ApplianceOperations {
+    CompletionStage<Views.StatusView> status();
+
+    /** What each named appliance offers; one that does not answer is missing from the list. */
+    default CompletionStage<List<Views.SurveyView>> survey(List<String> appliances) {
+        return survey(appliances, false);
+    }
+
+    /** @param storage whether each looks at what its disks have, too */
+    CompletionStage<List<Views.SurveyView>> survey(List<String> appliances, boolean storage);
+
+    /** The names of all appliances that this one knows and that can serve, itself first. */
+    List<String> appliances();
+
+    /** Those that it knows and that only vote. */
+    List<String> witnesses();
+
+    List<Views.PluginView> plugins();
+}

@@ -1,0 +1,45 @@
+package sfo.agent.operations;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.Progress;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.KernelServer;
+import sfo.protocol.model.MacChoice;
+import sfo.protocol.model.Share;
+
+/** Creates, reads and restores config backups. */
+public interface BackupOperations {
+
+    /** Makes one now and sends it to every peer; ends when each has it or can't be reached. */
+    CompletionStage<Answer> backupNow();
+
+    /** The body is a list of {@link Views.BackupView}. */
+    CompletionStage<Answer> listBackups();
+
+    /** The body is the {@link sfo.protocol.model.Inventory} in it. */
+    CompletionStage<Answer> backup(String appliance, long sequence);
+
+    /** The body is the text of the backup's file; by default of the newest good one. */
+    CompletionStage<Answer> exportBackup(String appliance, OptionalLong sequence);
+
+    /** Verifies an exported backup. The body is its {@link sfo.protocol.model.Inventory}. */
+    CompletionStage<Answer> readBackup(String text, boolean trustSigner);
+
+    /** Gives an existing group the shares, targets and services of a backup. */
+    CompletionStage<Answer> rollBack(GroupDefinition backup, Requests.Operator by);
+
+    /** Serves a group that no appliance knows any more, from this appliance's data disks. */
+    CompletionStage<Answer> recoverGroup(
+            GroupDefinition backup, boolean dryRun, Requests.Operator by, Consumer<Progress> progress);
+
+    /** Reads and checks every kept backup again. */
+    CompletionStage<Answer> verifyBackups();
+}

@@ -1,0 +1,40 @@
+package sfo.agent.operations;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.Progress;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.KernelServer;
+import sfo.protocol.model.MacChoice;
+import sfo.protocol.model.Share;
+
+/** Creates, changes and destroys groups. */
+public interface GroupOperations {
+
+    /** Verified with every member, stored on every member, and started on its home, or refused as a whole. */
+    CompletionStage<Answer> createGroup(GroupDefinition group, Requests.Operator by, Consumer<Progress> progress);
+
+    CompletionStage<Answer> destroyGroup(String group, Requests.Operator by, Consumer<Progress> progress);
+
+    CompletionStage<Answer> setMac(String group, String slot, MacChoice mac, Requests.Operator by);
+
+    /** Ends when the former terms hold no more, or again. An Invalid fails the stage. */
+    CompletionStage<Answer> changeTerms(Requests.TermsChange change, Requests.Operator by, Consumer<Progress> progress);
+
+    /** Ends as {@link #changeTerms}; mirrors go to the new member. */
+    CompletionStage<Answer> changeMembers(
+            Requests.MembersChange change, Requests.Operator by, Consumer<Progress> progress);
+
+    /** Whether the kernel's server is to serve the group, or a program. */
+    CompletionStage<Answer> byKernel(String group, KernelServer server, boolean wanted, Requests.Operator by);
+
+    /** What matches it is looked for no more. */
+    CompletionStage<Answer> forgetPattern(String group, String pattern, Requests.Operator by);
+}

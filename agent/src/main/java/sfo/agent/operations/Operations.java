@@ -1,0 +1,23 @@
+package sfo.agent.operations;
+
+/**
+ * What a user interface can ask of the agent, by noun. No operation blocks. An unknown group or volume is an answer with exit
+ * code 2 that lists the existing ones. A stage that fails with anything but invalid input is a defect.
+ */
+public interface Operations {
+    ApplianceOperations appliance();
+
+    GroupOperations groups();
+
+    FailoverOperations failovers();
+
+    VolumeOperations volumes();
+
+    ShareOperations shares();
+
+    TargetOperations targets();
+
+    ServiceOperations services();
+
+    BackupOperations backups();
+}
