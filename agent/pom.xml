@@ -209,7 +209,7 @@
                   <excludedClasses>
                     <param>*Test</param>
                     <param>sfo.agent.rules.Sample</param>
-                    <param>sfo.agent.rules.SagaDriver</param>
+                    <param>sfo.agent.rules.saga.SagaDriver</param>
                     <param>sfo.agent.rules.member.OneMember</param>
                   </excludedClasses>
                   <targetTests>

@@ -7,6 +7,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyP
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
@@ -16,14 +17,47 @@ import java.net.InetAddress;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.LocalDateTime;
+import sfo.ops.volume.Mirror;
 import sfo.protocol.control.Client;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Frame;
 
-/** Who may know whom. The table is in the design's "Our house". */
+/** The dependency rules between packages; see agent/docs/architecture.md. */
 @AnalyzeClasses(packages = "sfo", importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
     private static final String RULES = "sfo.agent.rules..";
+
+    /** The released interface {@code Host} returns a {@link Mirror}, so neither can move. */
+    @ArchTest
+    static final ArchRule packagesHaveNoCycles = slices().matching("sfo.(**)")
+            .should()
+            .beFreeOfCycles()
+            .ignoreDependency(resideInAPackage("sfo.ops.api"), belongToAnyOf(Mirror.class));
+
+    @ArchTest
+    static final ArchRule onlyTheDemoDependsOnBoot = noClasses()
+            .that(not(resideInAnyPackage("sfo.agent.boot", "sfo.agent.demo")))
+            .should()
+            .dependOnClassesThat()
+            .resideInAPackage("sfo.agent.boot");
+
+    @ArchTest
+    static final ArchRule volumeBackEndsAreIndependent = slices().matching("sfo.ops.volume.(qemu|drbd|snapshot|shared)")
+            .should()
+            .notDependOnEachOther();
+
+    @ArchTest
+    static final ArchRule theCommandLineKnowsNoActors = noClasses()
+            .that()
+            .resideInAPackage("sfo.agent.cli..")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage(
+                    "sfo.agent.operations.local",
+                    "sfo.agent.group",
+                    "sfo.agent.failover",
+                    "sfo.agent.backup",
+                    "sfo.agent.membership");
 
     @ArchTest
     static final ArchRule rulesKnowNothingButWhatTravels = classes()
@@ -75,6 +109,8 @@ class ArchitectureTest {
     static final ArchRule akkaIsKnownOnlyWhereActorsAre = noClasses()
             .that(not(resideInAnyPackage(
                             "sfo.agent.boot..",
+                            "sfo.agent.runtime..",
+                            "sfo.agent.operations.local..",
                             "sfo.agent.membership..",
                             "sfo.agent.group..",
                             "sfo.agent.backup..",
@@ -129,7 +165,7 @@ class ArchitectureTest {
     static final ArchRule processesAreStartedInOnePlace = noClasses()
             .that(not(resideInAnyPackage("sfo.ops.exec.."))
                     // the demo is no part of an agent: it starts agents, and stock clients as operators would
-                    .and(not(resideInAPackage("sfo.agent.demo.."))))
+                    .and(not(resideInAnyPackage("sfo.agent.demo..", "sfo.agent.lab.."))))
             .should()
             .dependOnClassesThat(belongToAnyOf(ProcessBuilder.class))
             .orShould()
@@ -137,7 +173,7 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule onlyTheSocketsSideParsesWords = noClasses()
-            .that(not(resideInAnyPackage("sfo.agent.control..", "sfo.agent.boot..", "sfo.agent.demo..")))
+            .that(not(resideInAnyPackage("sfo.agent.cli..", "sfo.agent.boot..", "sfo.agent.demo..")))
             .should()
             .dependOnClassesThat()
             .resideInAPackage("picocli..");

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import sfo.agent.demo.NamespaceLab;
+import sfo.agent.lab.NamespaceLab;
 import sfo.it.harness.ForgetfulDisk;
 import sfo.it.harness.JournalWriter;
 import sfo.it.harness.Labs;

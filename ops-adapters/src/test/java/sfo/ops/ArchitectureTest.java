@@ -37,7 +37,12 @@ class ArchitectureTest {
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage(
-                    "sfo.ops.network..", "sfo.ops.share..", "sfo.ops.iscsi..", "sfo.ops.linux..", "com.sun.jna..");
+                    "sfo.ops.network..",
+                    "sfo.ops.share..",
+                    "sfo.ops.server..",
+                    "sfo.ops.iscsi..",
+                    "sfo.ops.linux..",
+                    "com.sun.jna..");
 
     @ArchTest
     static final ArchRule processesAreStartedInOnePlace = noClasses()

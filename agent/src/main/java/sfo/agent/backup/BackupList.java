@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import sfo.agent.rules.BackupRules.Kept;
+import sfo.agent.rules.backup.BackupRules.Kept;
 import sfo.protocol.control.Views.BackupView;
 import sfo.protocol.peer.BackupMessage;
 
@@ -14,7 +14,8 @@ final class BackupList {
     private BackupList() {}
 
     /** @param fault why the last attempt to make one failed; empty if it did not */
-    static List<BackupView> of(String self, List<Kept> here, List<PeerLink.State> peers, String fault, Instant now) {
+    static List<BackupView> of(
+            String self, List<Kept> here, List<BackupSender.State> peers, String fault, Instant now) {
         List<BackupView> views = new ArrayList<>();
         if (!fault.isEmpty()) {
             views.add(new BackupView(self, 0, now, "", 0, self, false, "the last attempt failed: " + fault));
@@ -25,15 +26,15 @@ final class BackupList {
                 .toList()) {
             views.add(view(k, self, k.good(), k.detail()));
         }
-        for (PeerLink.State peer : peers.stream()
-                .sorted(Comparator.comparing(PeerLink.State::peer))
+        for (BackupSender.State peer : peers.stream()
+                .sorted(Comparator.comparing(BackupSender.State::peer))
                 .toList()) {
             peer.holds().ifPresent(copy -> views.add(atPeer(self, peer, copy, here)));
         }
         return views;
     }
 
-    private static BackupView atPeer(String self, PeerLink.State peer, BackupMessage.Copy copy, List<Kept> here) {
+    private static BackupView atPeer(String self, BackupSender.State peer, BackupMessage.Copy copy, List<Kept> here) {
         Optional<Kept> own = here.stream()
                 .filter(k -> k.ref().appliance().equals(self)
                         && k.ref().epoch() == copy.epoch()

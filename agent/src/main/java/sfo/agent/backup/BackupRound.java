@@ -22,13 +22,13 @@ final class BackupRound extends AbstractBehavior<BackupRound.Command> {
     private final Set<String> asked;
     private final Backups.Pace pace;
     private final ActorRef<StatusReply<Backups.Sent>> replyTo;
-    private final Map<String, PeerLink.State> states;
+    private final Map<String, BackupSender.State> states;
     private final Map<String, Backups.Outcome> outcomes = new TreeMap<>();
     private boolean probed;
 
     sealed interface Command {}
 
-    record PeerIs(PeerLink.State state) implements Command {}
+    record PeerIs(BackupSender.State state) implements Command {}
 
     private record Probed() implements Command {}
 
@@ -37,7 +37,7 @@ final class BackupRound extends AbstractBehavior<BackupRound.Command> {
     /** {@code states} is what is known already, {@code asked} every peer. */
     static Behavior<Command> create(
             BackupRef ref,
-            Map<String, PeerLink.State> states,
+            Map<String, BackupSender.State> states,
             Set<String> asked,
             Backups.Pace pace,
             ActorRef<StatusReply<Backups.Sent>> replyTo) {
@@ -49,7 +49,7 @@ final class BackupRound extends AbstractBehavior<BackupRound.Command> {
             ActorContext<Command> context,
             TimerScheduler<Command> timers,
             BackupRef ref,
-            Map<String, PeerLink.State> states,
+            Map<String, BackupSender.State> states,
             Set<String> asked,
             Backups.Pace pace,
             ActorRef<StatusReply<Backups.Sent>> replyTo) {
@@ -83,7 +83,7 @@ final class BackupRound extends AbstractBehavior<BackupRound.Command> {
     }
 
     private Behavior<Command> judge() {
-        for (PeerLink.State state : states.values()) {
+        for (BackupSender.State state : states.values()) {
             if (state.has(ref)) {
                 put(state.peer(), Backups.Fate.STORED, "verified and written to disk");
             } else if (state.refuses(ref)) {

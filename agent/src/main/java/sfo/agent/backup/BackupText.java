@@ -4,8 +4,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import sfo.agent.rules.BackupParts;
-import sfo.agent.rules.BadBackup;
+import sfo.agent.rules.backup.BackupParts;
+import sfo.agent.rules.backup.BadBackup;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.ConfigBackup;
 

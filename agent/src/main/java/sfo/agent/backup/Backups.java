@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import sfo.agent.rules.BackupRules.Kept;
+import sfo.agent.rules.backup.BackupRules.Kept;
 import sfo.config.load.Settings;
 import sfo.protocol.control.Views.BackupView;
 import sfo.protocol.model.BackupHeader;
@@ -35,8 +35,8 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
     private final Pace pace;
     private final Clock clock;
     private final SerialVault vault;
-    private final Map<String, ActorRef<PeerLink.Command>> links = new HashMap<>();
-    private final Map<String, PeerLink.State> peers = new HashMap<>();
+    private final Map<String, ActorRef<BackupSender.Command>> links = new HashMap<>();
+    private final Map<String, BackupSender.State> peers = new HashMap<>();
     private final Map<String, NewestGood> newest = new HashMap<>();
     private final List<ActorRef<NewestGood>> watchers = new ArrayList<>();
     private final List<ActorRef<BackupRound.Command>> rounds = new ArrayList<>();
@@ -130,7 +130,7 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
 
     private record Changed(NewestGood newest) implements Command {}
 
-    private record PeerState(PeerLink.State state) implements Command {}
+    private record PeerState(BackupSender.State state) implements Command {}
 
     private record SetBack(BackupRef atPeer) implements Command {}
 
@@ -162,10 +162,10 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
         this.vault = new SerialVault(
                 context.getSystem().dispatchers().lookup(DispatcherSelector.blocking()),
                 () -> new BackupVault(settings, clock, n -> self.tell(new Changed(n))));
-        ActorRef<PeerLink.State> states = context.messageAdapter(PeerLink.State.class, PeerState::new);
+        ActorRef<BackupSender.State> states = context.messageAdapter(BackupSender.State.class, PeerState::new);
         for (Settings.Peer peer : settings.witness() ? List.<Settings.Peer>of() : settings.servers()) {
-            Behavior<PeerLink.Command> link = PeerLink.create(settings.appliance(), peer, vault, pace, states);
-            links.put(peer.appliance(), context.spawn(link, PeerLink.name(peer.appliance())));
+            Behavior<BackupSender.Command> link = BackupSender.create(settings.appliance(), peer, vault, pace, states);
+            links.put(peer.appliance(), context.spawn(link, BackupSender.name(peer.appliance())));
         }
         timers.startTimerWithFixedDelay(new TimeToMake(), settings.backups().every());
         timers.startTimerWithFixedDelay(new TimeToVerify(), settings.backups().verifyEvery());
@@ -240,14 +240,14 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
     private Behavior<Command> onMade(Made made) {
         fault = "";
         made.header().ifPresent(header -> {
-            links.values().forEach(link -> link.tell(new PeerLink.Want(header)));
+            links.values().forEach(link -> link.tell(new BackupSender.Want(header)));
             made.replyTo().ifPresent(replyTo -> {
                 ActorRef<BackupRound.Command> round = getContext()
                         .spawnAnonymous(
                                 BackupRound.create(header.ref(), Map.copyOf(peers), links.keySet(), pace, replyTo));
                 getContext().watchWith(round, new RoundOver(round));
                 rounds.add(round);
-                links.values().forEach(link -> link.tell(new PeerLink.Probe()));
+                links.values().forEach(link -> link.tell(new BackupSender.Probe()));
             });
         });
         return this;
@@ -262,7 +262,7 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
         return this;
     }
 
-    private Behavior<Command> onPeerState(PeerLink.State state) {
+    private Behavior<Command> onPeerState(BackupSender.State state) {
         peers.put(state.peer(), state);
         rounds.forEach(r -> r.tell(new BackupRound.PeerIs(state)));
         if (state.holds().isPresent()) {
@@ -320,7 +320,7 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
     }
 
     private Behavior<Command> onListAll(ListAll message) {
-        List<PeerLink.State> states = List.copyOf(peers.values());
+        List<BackupSender.State> states = List.copyOf(peers.values());
         String lastFault = fault;
         return answer(
                 message.replyTo(),

@@ -12,7 +12,7 @@ import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import java.util.List;
 import java.util.Optional;
-import sfo.agent.rules.BackupRules.Kept;
+import sfo.agent.rules.backup.BackupRules.Kept;
 import sfo.protocol.peer.BackupMessage;
 
 /** Takes one peer's backups. A delivery is confirmed when what it brought is verified and on disk, or is refused. */

@@ -6,7 +6,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
-import sfo.agent.rules.BadBackup;
+import sfo.agent.rules.backup.BadBackup;
 
 /** The way of actors to the {@link BackupVault}: one piece of work at a time, in order, on threads that may wait. */
 final class SerialVault {

@@ -17,12 +17,20 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import sfo.agent.journal.Journal;
+import sfo.agent.journal.JournalRepair;
 import sfo.agent.membership.GroupJoiner;
 import sfo.agent.membership.HelloClient;
 import sfo.agent.membership.HelloServer;
 import sfo.agent.membership.HelloWatch;
 import sfo.agent.membership.Membership;
-import sfo.agent.membership.PeerLink;
+import sfo.agent.membership.PeerMessenger;
+import sfo.agent.runtime.AgentContext;
+import sfo.agent.runtime.Part;
+import sfo.agent.startup.BootIdentity;
+import sfo.agent.startup.DataDirectory;
+import sfo.agent.startup.StartRefused;
+import sfo.agent.tls.Tls;
 import sfo.config.load.Settings;
 import sfo.protocol.control.Views;
 import sfo.protocol.peer.Hello;
@@ -34,12 +42,12 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
     private final Settings settings;
     private final List<Part> parts;
     private final String bootIdentity = BootIdentity.read();
-    private final DataFolder data;
+    private final DataDirectory data;
     private final Optional<JournalRepair> journalRepair;
     private final HelloClient helloClient;
     private final HelloWatch hellos;
     private final HelloServer helloServer;
-    private final PeerLink peers;
+    private final PeerMessenger peers;
     private final ActorSystems systems;
     private volatile @Nullable ActorRef<Membership.Command> membership;
 
@@ -51,7 +59,7 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
      */
     public static Agent start(Settings settings, List<Part> parts) {
         Tls.check(settings.tls(), settings.appliance());
-        DataFolder data = DataFolder.open(settings.data());
+        DataDirectory data = DataDirectory.open(settings.data());
         try {
             Optional<JournalRepair> repair = Journal.check(settings.data(), settings.appliance(), settings.witness());
             Agent agent = new Agent(settings, parts, data, repair);
@@ -63,13 +71,13 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
         }
     }
 
-    private Agent(Settings settings, List<Part> parts, DataFolder data, Optional<JournalRepair> journalRepair) {
+    private Agent(Settings settings, List<Part> parts, DataDirectory data, Optional<JournalRepair> journalRepair) {
         this.settings = settings;
         this.parts = List.copyOf(parts);
         this.data = data;
         this.journalRepair = journalRepair;
         systems = new ActorSystems(settings, this::guardian);
-        peers = new PeerLink(settings.peers(), this::system);
+        peers = new PeerMessenger(settings.peers(), this::system);
         SSLContext tls = Tls.context(settings.tls());
         Settings.Endpoint at = settings.endpoint();
         try {
@@ -199,7 +207,7 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
     }
 
     @Override
-    public PeerLink peers() {
+    public PeerMessenger peers() {
         return peers;
     }
 

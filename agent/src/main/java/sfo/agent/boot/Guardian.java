@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import sfo.agent.membership.GroupJoiner;
 import sfo.agent.membership.Membership;
+import sfo.agent.runtime.Part;
 
 /**
  * {@code /user/agent}: the parent of {@code membership}, {@code joiner} and the parts' actors. If {@code membership} or

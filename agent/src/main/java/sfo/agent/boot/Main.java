@@ -11,6 +11,10 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import sfo.agent.runtime.Part;
+import sfo.agent.startup.NativeLibraries;
+import sfo.agent.startup.StartRefused;
+import sfo.agent.tls.Keys;
 import sfo.config.load.Settings;
 import sfo.config.load.SettingsErrors;
 import sfo.config.load.SettingsFile;
@@ -40,7 +44,7 @@ public final class Main implements Runnable {
                     "Run as a witness, which only votes and does not need root. Requires witness = true in the settings file.")
     private boolean witness;
 
-    Main() {}
+    public Main() {}
 
     public static void main(String[] words) {
         System.exit(execute(words));

@@ -2,9 +2,12 @@ package sfo.agent.boot;
 
 import java.util.List;
 import sfo.agent.control.ControlPart;
-import sfo.agent.group.LocalOperations;
-import sfo.agent.operations.Operations;
 import sfo.agent.group.GroupsPart;
+import sfo.agent.operations.Operations;
+import sfo.agent.operations.local.LocalOperations;
+import sfo.agent.runtime.Part;
+import sfo.agent.startup.StartRefused;
+import sfo.agent.tls.Tls;
 import sfo.config.load.Settings;
 import sfo.ops.api.Host;
 import sfo.ops.api.HostException;

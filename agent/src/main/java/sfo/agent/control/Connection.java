@@ -1,5 +1,4 @@
 package sfo.agent.control;
-import sfo.agent.operations.Operations;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -19,6 +18,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import sfo.agent.cli.CommandRunner;
+import sfo.agent.cli.Console;
+import sfo.agent.cli.render.Render;
+import sfo.agent.operations.Operations;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Frame;
 
@@ -162,7 +165,8 @@ final class Connection {
     /** On the command's own thread. */
     void carryOut(Frame sent, Supplier<Operations> operations) {
         try {
-            end(Words.run(sent.texts(Frame.ARGV), new ConnectedConsole(this, sent), operations, uid, named(sent)));
+            end(CommandRunner.run(
+                    sent.texts(Frame.ARGV), new ConnectedConsole(this, sent), operations, uid, named(sent)));
         } catch (Console.Gone e) {
             LOG.debug("{}: {}", user, e.getMessage());
             close();

@@ -1,5 +1,4 @@
 package sfo.agent.control;
-import sfo.agent.operations.Operations;
 
 import akka.actor.typed.javadsl.ActorContext;
 import java.io.IOException;
@@ -7,9 +6,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
-import sfo.agent.boot.AgentContext;
-import sfo.agent.boot.Part;
-import sfo.agent.boot.StartRefused;
+import sfo.agent.operations.Operations;
+import sfo.agent.runtime.AgentContext;
+import sfo.agent.runtime.Part;
+import sfo.agent.startup.StartRefused;
 
 /** Runs the control socket outside the actor system, so that clients get a response while it restarts. */
 public final class ControlPart implements Part {

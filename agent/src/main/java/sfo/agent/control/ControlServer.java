@@ -1,5 +1,4 @@
 package sfo.agent.control;
-import sfo.agent.operations.Operations;
 
 import java.io.IOException;
 import java.net.ConnectException;
@@ -31,6 +30,8 @@ import java.util.function.Supplier;
 import jdk.net.ExtendedSocketOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import sfo.agent.cli.CommandRunner;
+import sfo.agent.operations.Operations;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Frame;
 
@@ -88,7 +89,7 @@ public final class ControlServer implements AutoCloseable {
         ControlServer control = new ControlServer(socket, operations, limits);
         control.mover.start();
         // the first command of a day, or of an emergency, shall not pay for loading the words
-        control.commands.execute(Words::warmUp);
+        control.commands.execute(CommandRunner::warmUp);
         return control;
     }
 

@@ -1,4 +1,4 @@
-/** The control socket, the {@code sfo} subcommands and the rendering of their results. */
+/** The control socket: authenticates the client and passes its arguments to the command line. */
 @NullMarked
 package sfo.agent.control;
 

@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import sfo.agent.lab.EmbeddedLab;
+import sfo.agent.lab.Lab;
+import sfo.agent.lab.NamespaceLab;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.json.Json;
 
@@ -95,7 +98,7 @@ public final class Demo implements Callable<Integer> {
             try (Lab lab = namespaces ? NamespaceLab.make(keep) : EmbeddedLab.make(keep)) {
                 lab.closeAtExit();
                 say("working directory: " + lab.folder() + (keep ? " (kept after the demo)" : ""));
-                figures = new Story(lab, String.valueOf(mode), this::say).tell();
+                figures = new DemoScript(lab, String.valueOf(mode), this::say).tell();
             }
             out.println();
             out.print(figures.table());

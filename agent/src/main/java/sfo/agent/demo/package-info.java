@@ -1,4 +1,4 @@
-/** sfo demo: two appliances and a client on this machine. */
+/** The script of {@code sfo demo}, which runs in a lab. */
 @NullMarked
 package sfo.agent.demo;
 

@@ -1,10 +1,4 @@
 package sfo.agent.failover;
-import sfo.agent.rules.SagaOrder.Look;
-import sfo.agent.rules.SagaOrder.Adjust;
-import sfo.agent.rules.SagaOrder.Prepare;
-import sfo.agent.rules.SagaOrder.MayOpen;
-import sfo.agent.rules.SagaOrder.Open;
-import sfo.agent.rules.SagaOrder;
 
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -32,15 +26,19 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import sfo.agent.failover.StepRunner.Outcome;
-import sfo.agent.rules.LookRules;
-import sfo.agent.rules.SagaAct;
-import sfo.agent.rules.SagaDecision;
-import sfo.agent.rules.SagaInput;
-import sfo.agent.rules.SagaRules;
-import sfo.agent.rules.SagaState;
-import sfo.protocol.control.Views.DossierView;
+import sfo.agent.rules.saga.RepairRules;
+import sfo.agent.rules.saga.SagaDecision;
+import sfo.agent.rules.saga.SagaEffect;
+import sfo.agent.rules.saga.SagaInput;
+import sfo.agent.rules.saga.SagaRequest;
+import sfo.agent.rules.saga.SagaRequest.Adjust;
+import sfo.agent.rules.saga.SagaRequest.Look;
+import sfo.agent.rules.saga.SagaRequest.MayOpen;
+import sfo.agent.rules.saga.SagaRequest.Open;
+import sfo.agent.rules.saga.SagaRequest.Prepare;
+import sfo.agent.rules.saga.SagaRules;
+import sfo.agent.rules.saga.SagaState;
 import sfo.protocol.events.SagaEvent;
-import sfo.protocol.model.Claim;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Phase;
 import sfo.protocol.plan.Plan;
@@ -58,11 +56,11 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
     public sealed interface Command {}
 
     /** Carries a request from the group's member, or the outcome of a step. */
-public record Submit(SagaOrder order) implements Command {}
+    public record Submit(SagaRequest order) implements Command {}
 
     public record Show(Consumer<SagaState> reply) implements Command {}
 
-    private record LookedAt(Looking.Seen seen) implements Command {}
+    private record LookedAt(ResourceProbe.Seen seen) implements Command {}
 
     private record Mended(List<String> broken) implements Command {}
 
@@ -193,7 +191,7 @@ public record Submit(SagaOrder order) implements Command {}
         return Effect().none();
     }
 
-    private Effect<SagaEvent, SagaState> submitted(SagaState state, SagaOrder order) {
+    private Effect<SagaEvent, SagaState> submitted(SagaState state, SagaRequest order) {
         released |= order instanceof SagaInput.Release;
         goesBack |= reverses(order);
         if (waits(state, order)) {
@@ -216,7 +214,7 @@ public record Submit(SagaOrder order) implements Command {}
         return Effect().none();
     }
 
-    private static boolean reverses(SagaOrder order) {
+    private static boolean reverses(SagaRequest order) {
         return order instanceof SagaInput.Undo || order instanceof SagaInput.Release;
     }
 
@@ -225,7 +223,7 @@ public record Submit(SagaOrder order) implements Command {}
     }
 
     /** A probe, a change and a reversal each wait for one that is running, because their steps would conflict. */
-    private boolean waits(SagaState state, SagaOrder order) {
+    private boolean waits(SagaState state, SagaRequest order) {
         boolean changes = state.adjusting().isPresent();
         return (order instanceof Look && looking)
                 || (order instanceof Adjust && (looking || changes || asked.isPresent()))
@@ -249,22 +247,22 @@ public record Submit(SagaOrder order) implements Command {}
         }
         looking = true;
         List<Step> done = state.marked(SagaState.Mark.DONE).stream()
-                .filter(LookRules::isLookedAt)
+                .filter(RepairRules::isLookedAt)
                 .toList();
         context.pipeToSelf(
-                Looking.at(runner, saga, done),
+                ResourceProbe.at(runner, saga, done),
                 (seen, e) -> e == null ? new LookedAt(seen) : new Mended(List.of(cause(e))));
     }
 
-    private Effect<SagaEvent, SagaState> lookedAt(SagaState state, Looking.Seen seen) {
-        List<Step> mend = LookRules.inRepairOrder(LookRules.toMend(seen.missing(), missing), state.plan());
+    private Effect<SagaEvent, SagaState> lookedAt(SagaState state, ResourceProbe.Seen seen) {
+        List<Step> mend = RepairRules.inRepairOrder(RepairRules.toMend(seen.missing(), missing), state.plan());
         missing = seen.missing();
         if (mend.isEmpty()) {
             return looked(seen.broken());
         }
         context.getLog().warn("{}: restarting failed resources: {}", saga, String.join("; ", seen.broken()));
         context.pipeToSelf(
-                Looking.mend(
+                ResourceProbe.mend(
                         runner, saga, mend, () -> goesBack ? "the group is no longer active on this appliance" : ""),
                 (broken, e) -> new Mended(e == null ? broken : List.of(cause(e))));
         return Effect().none();
@@ -280,7 +278,8 @@ public record Submit(SagaOrder order) implements Command {}
 
     private Effect<SagaEvent, SagaState> open(SagaState state, Open c) {
         if (state.opened().isEmpty()) {
-            mayOpen = c.openUntil().isEmpty() ? () -> true : before(c.openUntil().getAsLong());
+            mayOpen =
+                    c.openUntil().isEmpty() ? () -> true : before(c.openUntil().getAsLong());
         }
         return on(
                 state,
@@ -337,42 +336,42 @@ public record Submit(SagaOrder order) implements Command {}
     }
 
     private void carryOut(SagaState state, SagaDecision decision) {
-        for (SagaAct act : decision.acts()) {
+        for (SagaEffect act : decision.acts()) {
             carryOut(state, act);
         }
     }
 
-    private void carryOut(SagaState state, SagaAct act) {
-        if (act instanceof SagaAct.TakeCheckpoint) {
+    private void carryOut(SagaState state, SagaEffect act) {
+        if (act instanceof SagaEffect.TakeCheckpoint) {
             inspectAll(state.plan().steps(), SagaInput.CheckpointTaken::new);
-        } else if (act instanceof SagaAct.Apply a) {
+        } else if (act instanceof SagaEffect.Apply a) {
             applied(a.step(), runner.apply(saga, a.step(), unless(state, a.step())));
-        } else if (act instanceof SagaAct.Settle a) {
+        } else if (act instanceof SagaEffect.Settle a) {
             applied(a.step(), runner.settle(saga, a.step(), unless(state, a.step())));
-        } else if (act instanceof SagaAct.Revert a) {
+        } else if (act instanceof SagaEffect.Revert a) {
             if (a.failures() == 0) {
                 revert(state, a.step());
             } else {
                 timers.startSingleTimer(a.step().id(), new RevertNow(a.step()), RETRY.multipliedBy(a.failures()));
             }
-        } else if (act instanceof SagaAct.Check a) {
+        } else if (act instanceof SagaEffect.Check a) {
             check(a.done());
-        } else if (act instanceof SagaAct.Adjust) {
-            adjusted(Adjusting.run(runner, saga, state, state.adjusting().orElseThrow()));
-        } else if (act instanceof SagaAct.AdjustBack a) {
-            adjusted(Adjusting.back(runner, saga, state, state.adjusting().orElseThrow(), a.why()));
-        } else if (act instanceof SagaAct.TellMoved) {
+        } else if (act instanceof SagaEffect.Adjust) {
+            adjusted(PlanChange.run(runner, saga, state, state.adjusting().orElseThrow()));
+        } else if (act instanceof SagaEffect.AdjustBack a) {
+            adjusted(PlanChange.back(runner, saga, state, state.adjusting().orElseThrow(), a.why()));
+        } else if (act instanceof SagaEffect.TellMoved) {
             parent.tell(new Told.Moved(saga, state));
-        } else if (act instanceof SagaAct.TellReleased) {
+        } else if (act instanceof SagaEffect.TellReleased) {
             parent.tell(new Told.WantsHandOver(saga, state));
-        } else if (act instanceof SagaAct.TellPermitStored a) {
+        } else if (act instanceof SagaEffect.TellPermitStored a) {
             parent.tell(new Told.PermitStored(saga, a.permit()));
-        } else if (act instanceof SagaAct.TellAdjusted a) {
+        } else if (act instanceof SagaEffect.TellAdjusted a) {
             asked.ifPresent(adjust -> parent.tell(new Told.Adjusted(saga, adjust.id(), a.error(), state)));
             asked = Optional.empty();
-        } else if (act instanceof SagaAct.TellEnded) {
+        } else if (act instanceof SagaEffect.TellEnded) {
             parent.tell(new Told.Ended(saga, state));
-        } else if (act instanceof SagaAct.TellNeverOpened) {
+        } else if (act instanceof SagaEffect.TellNeverOpened) {
             parent.tell(new Told.NeverOpened(saga));
         }
     }
@@ -478,7 +477,7 @@ public record Submit(SagaOrder order) implements Command {}
 
     /** The first that is missing says enough. */
     private void check(List<Step> done) {
-        context.pipeToSelf(Looking.at(runner, saga, done), (seen, e) -> {
+        context.pipeToSelf(ResourceProbe.at(runner, saga, done), (seen, e) -> {
             String first = e != null
                     ? cause(e)
                     : seen.missing().stream()

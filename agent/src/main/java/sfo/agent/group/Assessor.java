@@ -19,21 +19,21 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import sfo.agent.rules.AccountRules;
-import sfo.agent.rules.BackupRules;
-import sfo.agent.rules.DossierRules;
-import sfo.agent.rules.DossierRules.Heard;
-import sfo.agent.rules.DossierRules.Probe;
-import sfo.agent.rules.FenceRules;
-import sfo.agent.rules.HostRules;
-import sfo.agent.rules.Prerequisites;
-import sfo.agent.rules.ReadinessRules;
-import sfo.agent.rules.Sign;
-import sfo.agent.rules.SkipRules;
-import sfo.agent.rules.member.Act;
+import sfo.agent.rules.backup.BackupRules;
+import sfo.agent.rules.definition.SkipRules;
 import sfo.agent.rules.member.Assessment;
+import sfo.agent.rules.member.MemberEffect;
 import sfo.agent.rules.member.MemberRules;
-import sfo.agent.rules.member.Wish;
+import sfo.agent.rules.member.OperatorRequest;
+import sfo.agent.rules.readiness.AccountRules;
+import sfo.agent.rules.readiness.FenceRules;
+import sfo.agent.rules.readiness.HostRules;
+import sfo.agent.rules.readiness.LivenessRules;
+import sfo.agent.rules.readiness.LivenessRules.Heard;
+import sfo.agent.rules.readiness.LivenessRules.Probe;
+import sfo.agent.rules.readiness.PeerResponse;
+import sfo.agent.rules.readiness.Prerequisites;
+import sfo.agent.rules.readiness.ReadinessRules;
 import sfo.config.load.Settings;
 import sfo.ops.api.Call;
 import sfo.ops.api.FenceDevices;
@@ -60,12 +60,12 @@ final class Assessor {
     /** A directory service may be away with the appliance that failed: no failover waits for it any longer. */
     private static final Duration ACCOUNTS = Duration.ofSeconds(1);
 
-    private final Surroundings around;
+    private final GroupEnvironment around;
 
     /** When each appliance last answered a probe. */
-    private final Map<String, Sign> answers = new ConcurrentHashMap<>();
+    private final Map<String, PeerResponse> answers = new ConcurrentHashMap<>();
 
-    Assessor(Surroundings around) {
+    Assessor(GroupEnvironment around) {
         this.around = around;
     }
 
@@ -75,7 +75,8 @@ final class Assessor {
      * @param lastSign the last sign of life of the failed appliance
      * @param evidence on its death that is there already
      */
-    CompletionStage<Assessment> assess(Act.Assess ask, Supplier<Optional<Sign>> lastSign, List<EvidenceView> evidence) {
+    CompletionStage<Assessment> assess(
+            MemberEffect.Assess ask, Supplier<Optional<PeerResponse>> lastSign, List<EvidenceView> evidence) {
         GroupDefinition known = ask.known();
         Instant began = Instant.now();
         CompletableFuture<Optional<DossierView>> dossier = ask.prove()
@@ -109,7 +110,7 @@ final class Assessor {
                             ask.from(),
                             seen.mirrors(),
                             ask.said(),
-                            lastSign.get().map(Sign::at),
+                            lastSign.get().map(PeerResponse::at),
                             death,
                             seen.flaw(),
                             seen.devices(),
@@ -126,10 +127,11 @@ final class Assessor {
     }
 
     /** Whether its fence device could be used; a failover that is carried out finds that out by itself. */
-    private CompletionStage<Optional<Reason>> fence(Act.Assess ask, Supplier<Optional<Sign>> lastSign) {
+    private CompletionStage<Optional<Reason>> fence(
+            MemberEffect.Assess ask, Supplier<Optional<PeerResponse>> lastSign) {
         Optional<Settings.Fence> fence = peer(ask.from()).flatMap(Settings.Peer::fence);
         boolean carriedOut =
-                ask.what() instanceof Wish.Failover f && !f.request().dryRun();
+                ask.what() instanceof OperatorRequest.Failover f && !f.request().dryRun();
         if (fence.isEmpty() || carriedOut) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
@@ -189,7 +191,8 @@ final class Assessor {
         }
     }
 
-    private CompletionStage<List<Reason>> accounts(Act.Assess ask, Surroundings.BackupSource.Newest newest) {
+    private CompletionStage<List<Reason>> accounts(
+            MemberEffect.Assess ask, GroupEnvironment.BackupSource.Newest newest) {
         GroupDefinition group = BackupRules.newer(ask.known(), newest.inventory());
         String there = newest.inventory()
                 .map(i -> i.files().getOrDefault(AccountRules.FILE, ""))
@@ -207,7 +210,7 @@ final class Assessor {
                 .exceptionally(e -> List.of(AccountRules.unknown(String.valueOf(e.getMessage()))));
     }
 
-    private Seen look(Act.Assess ask, Surroundings.BackupSource.Newest newest) throws HostException {
+    private Seen look(MemberEffect.Assess ask, GroupEnvironment.BackupSource.Newest newest) throws HostException {
         GroupDefinition known = ask.known();
         GroupDefinition group = BackupRules.newer(known, newest.inventory());
         Map<String, Mirror.Found> found = reach(group, group.volumes());
@@ -219,8 +222,7 @@ final class Assessor {
             if (volume.hasPool()) {
                 pools.put(
                         volume.pool(group.name()),
-                        volume.kind().commonDevice()
-                                .orElse(volume.backing().getOrDefault(around.self(), "")));
+                        volume.kind().commonDevice().orElse(volume.backing().getOrDefault(around.self(), "")));
             }
         }
         for (FailoverInterface slot : group.interfaces()) {
@@ -257,8 +259,8 @@ final class Assessor {
         return why;
     }
 
-    private static GroupDefinition served(Act.Assess ask, GroupDefinition group) {
-        return ask.what() instanceof Wish.Failover f
+    private static GroupDefinition served(MemberEffect.Assess ask, GroupDefinition group) {
+        return ask.what() instanceof OperatorRequest.Failover f
                 ? SkipRules.without(group, f.request().skip())
                 : group;
     }
@@ -273,7 +275,10 @@ final class Assessor {
 
     /** Whether it may be taken over from, as far as only its death could forbid that. */
     CompletionStage<Boolean> isDead(
-            GroupDefinition group, String from, Supplier<Optional<Sign>> lastSign, List<EvidenceView> evidence) {
+            GroupDefinition group,
+            String from,
+            Supplier<Optional<PeerResponse>> lastSign,
+            List<EvidenceView> evidence) {
         List<Volume> shared = group.volumes().stream()
                 .filter(volume -> !volume.kind().hasReplica())
                 .toList();
@@ -286,7 +291,10 @@ final class Assessor {
 
     /** @param evidence on its death that is there already */
     CompletionStage<DossierView> prove(
-            GroupDefinition group, String from, Supplier<Optional<Sign>> lastSign, List<EvidenceView> evidence) {
+            GroupDefinition group,
+            String from,
+            Supplier<Optional<PeerResponse>> lastSign,
+            List<EvidenceView> evidence) {
         long began = System.nanoTime();
         Optional<Settings.Peer> known = peer(from);
         if (known.isEmpty()) {
@@ -319,24 +327,24 @@ final class Assessor {
                     probes.add(onSameWire(answer, probes));
                     List<EvidenceView> others = new ArrayList<>(evidence);
                     others.add(heartbeats(lastSign.get(), began));
-                    return DossierRules.judge(from, others, probes, witnesses);
+                    return LivenessRules.judge(from, others, probes, witnesses);
                 });
     }
 
     /** The last word of an appliance whose death is to be proved, or its last answer: who answers hears this one. */
     private final class Word {
         private final String from;
-        private final Supplier<Optional<Sign>> lastSign;
+        private final Supplier<Optional<PeerResponse>> lastSign;
         private final long proofBegan;
 
-        Word(String from, Supplier<Optional<Sign>> lastSign, long proofBegan) {
+        Word(String from, Supplier<Optional<PeerResponse>> lastSign, long proofBegan) {
             this.from = from;
             this.lastSign = lastSign;
             this.proofBegan = proofBegan;
         }
 
-        private Optional<Sign> last() {
-            return Sign.last(Stream.concat(lastSign.get().stream(), Stream.ofNullable(answers.get(from))));
+        private Optional<PeerResponse> last() {
+            return PeerResponse.last(Stream.concat(lastSign.get().stream(), Stream.ofNullable(answers.get(from))));
         }
 
         Optional<Duration> age() {
@@ -348,7 +356,7 @@ final class Assessor {
         }
 
         void answered() {
-            answers.put(from, new Sign(Instant.now(), System.nanoTime()));
+            answers.put(from, new PeerResponse(Instant.now(), System.nanoTime()));
         }
     }
 
@@ -371,7 +379,7 @@ final class Assessor {
                     for (LifeProbe.Finding f : around.host().probe().probe(all, device, Call.within(LOOK))) {
                         boolean target = targets.contains(f.address());
                         // only an answer shows that what is asked through that NIC gets there: so it is with witnesses
-                        boolean speaksOn = target && DossierRules.speaksOn(f.sent(), word.age());
+                        boolean speaksOn = target && LivenessRules.speaksOn(f.sent(), word.age());
                         Probe probe = new Probe(
                                 what + " " + f.address().getHostAddress(),
                                 f.device(),
@@ -427,7 +435,7 @@ final class Assessor {
                         hello.detail());
     }
 
-    private static EvidenceView heartbeats(Optional<Sign> lastSign, long began) {
+    private static EvidenceView heartbeats(Optional<PeerResponse> lastSign, long began) {
         boolean fresh = lastSign.filter(sign -> sign.isAfter(began)).isPresent();
         return new EvidenceView(
                 "heartbeats",

@@ -25,21 +25,21 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import sfo.agent.failover.FailoverSaga.Told;
 import sfo.agent.failover.Retry;
-import sfo.agent.rules.BackupRules;
-import sfo.agent.rules.GroupRules;
-import sfo.agent.rules.GroupRules.Standing;
-import sfo.agent.rules.GroupState;
-import sfo.agent.rules.GroupViews;
-import sfo.agent.rules.SagaViews;
-import sfo.agent.rules.Sign;
-import sfo.agent.rules.member.Act;
+import sfo.agent.rules.backup.BackupRules;
+import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.group.GroupRules.Standing;
+import sfo.agent.rules.group.GroupState;
+import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.member.Decision;
 import sfo.agent.rules.member.Input;
 import sfo.agent.rules.member.Member;
+import sfo.agent.rules.member.MemberEffect;
 import sfo.agent.rules.member.MemberRules;
 import sfo.agent.rules.member.Memory;
 import sfo.agent.rules.member.Moment;
-import sfo.agent.rules.member.Wish;
+import sfo.agent.rules.member.OperatorRequest;
+import sfo.agent.rules.readiness.PeerResponse;
+import sfo.agent.rules.saga.SagaViews;
 import sfo.config.load.Settings;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
@@ -52,7 +52,7 @@ import sfo.protocol.peer.GroupMessage;
 
 /**
  * One appliance's part in one group: its definition, the claims, the heartbeats; it stands by or holds. {@link MemberRules}
- * decides; this actor stores what was decided, then has {@link MemberActs} carry it out.
+ * decides; this actor stores what was decided, then has {@link EffectRunner} carry it out.
  */
 public final class GroupMember extends EventSourcedBehavior<GroupMember.Command, GroupEvent, GroupState> {
     private static final Duration TICK = Duration.ofSeconds(1);
@@ -64,14 +64,15 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
     public record Show(CompletableFuture<GroupViews.Known> reply) implements Command {}
 
     /** Mirrors a volume, or no longer; the answer is an error, or empty. */
-    record MirrorWanted(Volume volume, boolean wanted, CompletableFuture<String> reply) implements Command {}
+    public record MirrorWanted(Volume volume, boolean wanted, CompletableFuture<String> reply) implements Command {}
 
-    record ShowSaga(String saga, CompletableFuture<Views.SagaView> reply) implements Command {}
+    public record ShowSaga(String saga, CompletableFuture<Views.SagaView> reply) implements Command {}
 
-    record ShowCheckpoint(String saga, CompletableFuture<Answer> reply) implements Command {}
+    public record ShowCheckpoint(String saga, CompletableFuture<Answer> reply) implements Command {}
 
     /** Something an operator wants. */
-    public record Wanted(Wish wish, CompletableFuture<Answer> reply, Consumer<Progress> progress) implements Command {}
+    public record Wanted(OperatorRequest wish, CompletableFuture<Answer> reply, Consumer<Progress> progress)
+            implements Command {}
 
     /** What was asked for, or has happened. */
     record In(Input input) implements Command {}
@@ -80,29 +81,29 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
 
     private record SagaTold(Told news) implements Command {}
 
-    private final Surroundings around;
+    private final GroupEnvironment around;
     private final ActorContext<Command> context;
     private final TimerScheduler<Command> timers;
     private final ActorRef<Mirrors.Command> mirrorKeeper;
     private final ActorRef<Object> registry;
     private final ActorRef<List<MirrorState>> mirrorStates;
     private final Member me;
-    private final Sagas sagas;
-    private final Operators operators = new Operators();
-    private final MemberActs acts;
+    private final SagaChildren sagas;
+    private final PendingRequests operators = new PendingRequests();
+    private final EffectRunner acts;
     private volatile Memory memory;
     /** To be said should the journal not take what is being stored. */
-    private List<Act> unsaid = List.of();
+    private List<MemberEffect> unsaid = List.of();
 
     public static Behavior<Command> create(
-            String group, Surroundings around, ActorRef<Mirrors.Command> mirrorKeeper, ActorRef<Object> registry) {
+            String group, GroupEnvironment around, ActorRef<Mirrors.Command> mirrorKeeper, ActorRef<Object> registry) {
         return Behaviors.setup(context -> Behaviors.withTimers(
                 timers -> new GroupMember(group, around, mirrorKeeper, registry, context, timers)));
     }
 
     private GroupMember(
             String group,
-            Surroundings around,
+            GroupEnvironment around,
             ActorRef<Mirrors.Command> mirrorKeeper,
             ActorRef<Object> registry,
             ActorContext<Command> context,
@@ -130,8 +131,8 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
                                 Settings.Peer::appliance,
                                 peer -> peer.fence().orElseThrow().agent())));
         this.memory = Memory.fresh(System.nanoTime());
-        this.sagas = new Sagas(context, around, context.messageAdapter(Told.class, SagaTold::new));
-        this.acts = new MemberActs(
+        this.sagas = new SagaChildren(context, around, context.messageAdapter(Told.class, SagaTold::new));
+        this.acts = new EffectRunner(
                 me,
                 around,
                 mirrorKeeper,
@@ -230,11 +231,11 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
     }
 
     private void carryOut(GroupState state, Decision decision) {
-        for (Act act : decision.acts()) {
+        for (MemberEffect act : decision.acts()) {
             try {
-                if (act instanceof Act.TellStanding) {
+                if (act instanceof MemberEffect.TellStanding) {
                     tellStanding(state);
-                } else if (act instanceof Act.ExpectWord a) {
+                } else if (act instanceof MemberEffect.ExpectWord a) {
                     Command none = new In(new Input.NoWord(a.appliance()));
                     timers.startSingleTimer("word of " + a.appliance(), none, Duration.ofMillis(a.millis()));
                 } else {
@@ -248,7 +249,7 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
     }
 
     private Moment now(GroupState state) {
-        Map<String, Sign> seen = new HashMap<>();
+        Map<String, PeerResponse> seen = new HashMap<>();
         state.definition().stream()
                 .flatMap(d -> d.voters().stream())
                 .forEach(member -> around.peers().lastSeen(member).ifPresent(at -> seen.put(member, at)));

@@ -24,9 +24,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import sfo.agent.failover.Retry;
-import sfo.agent.rules.AccountRules;
-import sfo.agent.rules.BackupRules;
-import sfo.agent.rules.BackupRules.Holding;
+import sfo.agent.rules.backup.BackupRules;
+import sfo.agent.rules.backup.BackupRules.Holding;
+import sfo.agent.rules.readiness.AccountRules;
 import sfo.config.load.Settings;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -47,7 +47,7 @@ import sfo.protocol.peer.SurveyMessage;
  */
 public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Groups.Known> {
     /** The time limit for listing the storage of this appliance. */
-    static final Duration STORAGE_SCAN = Duration.ofSeconds(2);
+    public static final Duration STORAGE_SCAN = Duration.ofSeconds(2);
 
     /** Its name below {@code /user/agent}. */
     public static final String NAME = "groups";
@@ -74,21 +74,21 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
             String appliance, boolean storage, Optional<GroupDefinition> group, CompletableFuture<SurveyView> reply) {}
 
     /** Asks a peer for the backing of a replica; the answer is why it refuses, or empty. A peer may never answer. */
-    record AskReplica(
+    public record AskReplica(
             String appliance, Volume volume, MirrorMessage request, CompletableFuture<Optional<String>> reply) {}
 
     /** Asks a peer for checksums of its side of a mirror. A peer may never answer. */
     record AskSums(String appliance, MirrorMessage.AskSums question, CompletableFuture<List<Long>> reply) {}
 
     /** For whoever runs the auto-services of groups that are served here. */
-    record ToServices(Services.Command command) {}
+    public record ToServices(Services.Command command) {}
 
     /** The users and groups that shares name, as {@link AccountRules#text} has them. */
     private record Accounts(String text) {}
 
     private final Map<String, Holding> holdings = new HashMap<>();
     private String accounts = "";
-    private final Surroundings around;
+    private final GroupEnvironment around;
     private final ActorContext<Object> context;
     private final ActorRef<Object> self;
     private final ActorRef<Mirrors.Command> mirrors;
@@ -98,11 +98,11 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     private final Map<String, CompletableFuture<SurveyView>> surveys = new HashMap<>();
     private final Map<String, CompletableFuture<List<Long>>> sums = new HashMap<>();
 
-    public static Behavior<Object> create(Surroundings around) {
+    public static Behavior<Object> create(GroupEnvironment around) {
         return Behaviors.setup(context -> new Groups(context, around));
     }
 
-    private Groups(ActorContext<Object> context, Surroundings around) {
+    private Groups(ActorContext<Object> context, GroupEnvironment around) {
         super(PersistenceId.ofUniqueId(NAME), Retry.ofJournal());
         this.context = context;
         this.self = context.getSelf();
@@ -119,7 +119,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                                 around.settings().peers(),
                                 around.peers()::isSilent,
                                 around.host().serviceRuns(),
-                                new Sides(
+                                new ReplicaComparer(
                                         around.self(),
                                         around.host().mirror()::state,
                                         around.host().mirror()::sums,
@@ -317,8 +317,8 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                                         .flatMap(Holding::definition)
                                         .isPresent()))
                 .orElseGet(() -> CompletableFuture.completedFuture(List.of()));
-        CompletionStage<List<StorageView>> storage = around.runner()
-                .blocking(() -> around.host().storage(kind -> withStorage, Call.within(STORAGE_SCAN)));
+        CompletionStage<List<StorageView>> storage =
+                around.runner().blocking(() -> around.host().storage(kind -> withStorage, Call.within(STORAGE_SCAN)));
         around.runner()
                 .blocking(() -> new SurveyView(
                         around.self(),

@@ -14,15 +14,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import sfo.agent.backup.Backups;
-import sfo.agent.boot.AgentContext;
-import sfo.agent.boot.JournalRepair;
-import sfo.agent.boot.Part;
 import sfo.agent.failover.StepRunner;
-import sfo.agent.group.Surroundings.BackupSource;
+import sfo.agent.group.GroupEnvironment.BackupSource;
+import sfo.agent.journal.JournalRepair;
 import sfo.agent.membership.HelloWatch;
 import sfo.agent.membership.Membership;
-import sfo.agent.rules.Sign;
 import sfo.agent.rules.member.Input;
+import sfo.agent.rules.readiness.PeerResponse;
+import sfo.agent.runtime.AgentContext;
+import sfo.agent.runtime.Part;
 import sfo.ops.api.Host;
 import sfo.protocol.model.Inventory;
 import sfo.protocol.model.Reason;
@@ -95,7 +95,7 @@ public final class GroupsPart implements Part {
     public void start(ActorContext<?> context, AgentContext agent) {
         ActorRef<Backups.Command> vault = context.spawn(Backups.create(agent.settings()), "backups");
         backups = vault;
-        Surroundings around = new Surroundings(
+        GroupEnvironment around = new GroupEnvironment(
                 agent.settings(),
                 runner.host().bootIdentity().orElse(agent.bootIdentity()),
                 agent.journalRepair().map(JournalRepair::at),
@@ -129,7 +129,7 @@ public final class GroupsPart implements Part {
         runner.close();
     }
 
-    private record ToPeers(AgentContext agent) implements Surroundings.Peers {
+    private record ToPeers(AgentContext agent) implements GroupEnvironment.Peers {
         @Override
         public void tell(String appliance, PeerMessage message) {
             // a group may name one that the settings no longer do: nobody answers for it
@@ -140,7 +140,7 @@ public final class GroupsPart implements Part {
         }
 
         @Override
-        public Optional<Sign> lastSeen(String appliance) {
+        public Optional<PeerResponse> lastSeen(String appliance) {
             return agent.hellos().lastSeen(appliance);
         }
 

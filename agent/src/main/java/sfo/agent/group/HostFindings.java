@@ -18,7 +18,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import sfo.agent.rules.HostRules;
+import sfo.agent.rules.readiness.HostRules;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.protocol.model.GroupDefinition;
@@ -30,9 +30,9 @@ final class HostFindings {
     /** Shorter than the time for which a survey is awaited. */
     private static final Duration LIMIT = Duration.ofMillis(2_500);
 
-    private final Surroundings around;
+    private final GroupEnvironment around;
 
-    HostFindings(Surroundings around) {
+    HostFindings(GroupEnvironment around) {
         this.around = around;
     }
 

@@ -22,7 +22,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
-import sfo.agent.rules.ReplicaRules;
+import sfo.agent.rules.readiness.ReplicaRules;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.Mirror;
@@ -86,7 +86,7 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
         INSTANCE
     }
 
-    private final Surroundings around;
+    private final GroupEnvironment around;
     private final PeerSums sums;
     private final TimerScheduler<Command> timers;
     private final Map<String, Standing> groups = new HashMap<>();
@@ -101,11 +101,12 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
     /** Why a volume's replica takes no writes now, by group and volume: said by its appliance, or by this one. */
     private final Map<String, String> obstacles = new HashMap<>();
 
-    static Behavior<Command> create(Surroundings around, PeerSums sums) {
+    static Behavior<Command> create(GroupEnvironment around, PeerSums sums) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> new Mirrors(context, timers, around, sums)));
     }
 
-    private Mirrors(ActorContext<Command> context, TimerScheduler<Command> timers, Surroundings around, PeerSums sums) {
+    private Mirrors(
+            ActorContext<Command> context, TimerScheduler<Command> timers, GroupEnvironment around, PeerSums sums) {
         super(context);
         context.setLoggerName(Mirrors.class);
         this.around = around;

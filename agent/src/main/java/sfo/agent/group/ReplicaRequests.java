@@ -1,39 +1,21 @@
 package sfo.agent.group;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
 import java.time.Duration;
-import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
-import java.util.function.Supplier;
-import sfo.agent.rules.Prerequisites;
-import sfo.agent.rules.ReplicaRules;
+import sfo.agent.rules.readiness.ReplicaRules;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.Mirror;
-import sfo.protocol.control.Answer;
-import sfo.protocol.control.ExitCode;
-import sfo.protocol.control.Views;
-import sfo.protocol.model.Feature;
 import sfo.protocol.model.MirrorState;
-import sfo.protocol.model.Reason;
-import sfo.protocol.model.Reason.Weight;
-import sfo.protocol.model.Volume;
 import sfo.protocol.peer.MirrorMessage;
-import sfo.protocol.peer.MirrorMessage.PrepareReplica.Action;
 
 /** Carries out a request to check, wipe, create or discard a replica's backing on this appliance. */
-final class ReplicaRequests {
-private static final Duration LIMIT = Duration.ofSeconds(30);
+public final class ReplicaRequests {
+    private static final Duration LIMIT = Duration.ofSeconds(30);
 
-private ReplicaRequests() {}
-
+    private ReplicaRequests() {}
 
     /** Carries out a request on this appliance. Blocks. */
-    static void carryOut(Mirror mirror, MirrorMessage request) throws HostException {
+    public static void carryOut(Mirror mirror, MirrorMessage request) throws HostException {
         Call call = Call.within(LIMIT);
         if (request instanceof MirrorMessage.CreateReplica m) {
             mirror.create(m.group(), m.volume(), call);

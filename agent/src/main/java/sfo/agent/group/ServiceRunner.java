@@ -11,7 +11,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import sfo.agent.rules.AutoRules;
+import sfo.agent.rules.definition.AutoRules;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.ServiceRuns;
@@ -35,11 +35,11 @@ final class ServiceRunner {
     private static final int BATCH = 2000;
 
     private final ServiceRuns host;
-    private final Sides sides;
+    private final ReplicaComparer sides;
     private final String self;
     private final Clock clock;
 
-    ServiceRunner(ServiceRuns host, Sides sides, String self, Clock clock) {
+    ServiceRunner(ServiceRuns host, ReplicaComparer sides, String self, Clock clock) {
         this.host = host;
         this.sides = sides;
         this.self = self;

@@ -19,10 +19,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
-import sfo.agent.rules.AutoRules;
-import sfo.agent.rules.Timetable;
-import sfo.agent.rules.Timetable.Entry;
-import sfo.agent.rules.Timetable.Key;
+import sfo.agent.rules.definition.AutoRules;
+import sfo.agent.rules.definition.Timetable;
+import sfo.agent.rules.definition.Timetable.Entry;
+import sfo.agent.rules.definition.Timetable.Key;
 import sfo.config.load.Settings;
 import sfo.ops.api.ServiceRuns;
 import sfo.protocol.control.Answer;
@@ -39,7 +39,7 @@ import sfo.protocol.model.ServiceRun;
  * Runs the auto-services of the groups that this appliance serves, by the {@link Timetable}. What is known of their runs is
  * read from the volumes, so that whoever serves next goes on with it.
  */
-final class Services extends AbstractBehavior<Services.Command> {
+public final class Services extends AbstractBehavior<Services.Command> {
     /** Until what could not be read, or may not run yet, is looked at again. */
     private static final Duration AGAIN = Duration.ofSeconds(10);
     /** For clocks that are set, and destinations that come and go, which nobody tells. */
@@ -51,14 +51,14 @@ final class Services extends AbstractBehavior<Services.Command> {
     record Serving(String group, Optional<GroupDefinition> definition) implements Command {}
 
     /** Answered when that run has ended. */
-    record RunNow(String group, String name, CompletableFuture<Answer> reply) implements Command {}
+    public record RunNow(String group, String name, CompletableFuture<Answer> reply) implements Command {}
 
     /** @param wrong by group */
-    record Shown(List<ServiceView> services, Map<String, List<Reason>> wrong) {
-        static final Shown NOTHING = new Shown(List.of(), Map.of());
+    public record Shown(List<ServiceView> services, Map<String, List<Reason>> wrong) {
+        public static final Shown NOTHING = new Shown(List.of(), Map.of());
     }
 
-    record Show(CompletableFuture<Shown> reply) implements Command {}
+    public record Show(CompletableFuture<Shown> reply) implements Command {}
 
     private record Loaded(Key key, AutoService service, ServiceRunner.Read read) implements Command {}
 
@@ -109,7 +109,7 @@ final class Services extends AbstractBehavior<Services.Command> {
             List<Settings.Peer> peers,
             Predicate<String> isSilent,
             ServiceRuns host,
-            Sides sides,
+            ReplicaComparer sides,
             Clock clock) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> new Services(
                 self, peers, isSilent, new ServiceRunner(host, sides, self, clock), clock, context, timers)));

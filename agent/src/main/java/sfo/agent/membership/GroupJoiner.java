@@ -160,7 +160,7 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
 
     private void look(Hello self) {
         List<Hello> present = hellos();
-        Optional<Hello> target = Islands.toJoin(present);
+        Optional<Hello> target = ClusterPartitions.toJoin(present);
         if (target.isPresent()) {
             lookingSince = System.nanoTime();
             join(target.get());
@@ -174,7 +174,7 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
         boolean allKnown = agent.settings().peers().stream()
                 .map(peer -> heard.get(peer.appliance()))
                 .allMatch(s -> s != null && (s.refused() || s.hello().isPresent()));
-        if (Islands.formsFirst(self.appliance(), present)) {
+        if (ClusterPartitions.formsFirst(self.appliance(), present)) {
             return allKnown || waited.compareTo(PATIENCE) >= 0;
         }
         return waited.compareTo(PATIENCE_WITH_THE_FIRST) >= 0;
@@ -201,7 +201,7 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
                 .findFirst()
                 .orElseThrow();
         getContext().getLog().info("joining the cluster of {}", peer.appliance());
-        cluster.manager().tell(Join.create(AddressFromURIString.parse(PeerLink.address(at.host(), at.port()))));
+        cluster.manager().tell(Join.create(AddressFromURIString.parse(PeerMessenger.address(at.host(), at.port()))));
     }
 
     private void listen(Hello self) {
@@ -209,7 +209,7 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
             if (isOneCluster(self, peer)) {
                 adoptOlderName(self, peer);
             }
-            if (Islands.judge(self, peer) == Islands.Verdict.STAY) {
+            if (ClusterPartitions.judge(self, peer) == ClusterPartitions.Verdict.STAY) {
                 leftBehindSince.remove(peer.appliance());
             } else if (!self.cluster()
                     .map(Hello.Cluster::id)

@@ -18,7 +18,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
-import sfo.agent.boot.Tls;
+import sfo.agent.tls.Tls;
 import sfo.config.load.Settings;
 import sfo.protocol.json.Json;
 import sfo.protocol.peer.Hello;

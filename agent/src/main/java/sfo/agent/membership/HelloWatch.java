@@ -16,7 +16,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import sfo.agent.rules.Sign;
+import sfo.agent.rules.readiness.PeerResponse;
 import sfo.config.load.Settings;
 import sfo.protocol.peer.Hello;
 
@@ -51,7 +51,7 @@ public final class HelloWatch implements AutoCloseable {
     private final List<Settings.Peer> peers;
     private final HelloClient client;
     private final Map<String, Sighting> latest = new ConcurrentHashMap<>();
-    private final Map<String, Sign> lastSeen = new ConcurrentHashMap<>();
+    private final Map<String, PeerResponse> lastSeen = new ConcurrentHashMap<>();
     private final Map<String, Boolean> underWay = new ConcurrentHashMap<>();
     private final List<Consumer<Sighting>> listeners = new CopyOnWriteArrayList<>();
     private final ScheduledThreadPoolExecutor clock;
@@ -101,13 +101,13 @@ public final class HelloWatch implements AutoCloseable {
     }
 
     /** An appliance's last sign of life on any channel that reports here. */
-    public Optional<Sign> lastSeen(String appliance) {
+    public Optional<PeerResponse> lastSeen(String appliance) {
         return Optional.ofNullable(lastSeen.get(appliance));
     }
 
     /** Notes a sign of life on another channel than hello. */
     public void seen(String appliance) {
-        lastSeen.put(appliance, new Sign(Instant.now(), System.nanoTime()));
+        lastSeen.put(appliance, new PeerResponse(Instant.now(), System.nanoTime()));
     }
 
     /** On the clock's one thread. */

@@ -27,7 +27,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import sfo.agent.rules.Sign;
+import sfo.agent.rules.readiness.PeerResponse;
 import sfo.config.load.Settings;
 import sfo.protocol.control.Views;
 import sfo.protocol.peer.Hello;
@@ -84,12 +84,14 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
         this.publish = publish;
         cluster = Cluster.get(context.getSystem());
         names.put(
-                PeerLink.address(settings.endpoint().host(), settings.endpoint().port()), settings.appliance());
+                PeerMessenger.address(
+                        settings.endpoint().host(), settings.endpoint().port()),
+                settings.appliance());
         witnesses = Stream.concat(
                         Stream.of(settings.appliance()).filter(self -> settings.witness()),
                         settings.peers().stream().filter(Settings.Peer::witness).map(Settings.Peer::appliance))
                 .collect(Collectors.toSet());
-        settings.peers().forEach(peer -> names.put(PeerLink.address(peer.host(), peer.port()), peer.appliance()));
+        settings.peers().forEach(peer -> names.put(PeerMessenger.address(peer.host(), peer.port()), peer.appliance()));
         cluster.subscriptions()
                 .tell(Subscribe.create(
                         context.messageAdapter(ClusterEvent.ClusterDomainEvent.class, Changed::new),
@@ -211,7 +213,7 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
                 looksForUs(name, member) ? "joining" : member == null ? "absent" : state(member),
                 name.equals(settings.appliance()),
                 member != null && member.address().equals(leader),
-                hellos.lastSeen(name).map(Sign::at),
+                hellos.lastSeen(name).map(PeerResponse::at),
                 witnesses.contains(name));
     }
 

@@ -1,4 +1,4 @@
-/** The core decisions, as pure functions on plain records: no Akka, no host access, no clock. Read this first. */
+/** Decisions as pure functions, without I/O, clocks or randomness. They depend only on the protocol module. */
 @NullMarked
 package sfo.agent.rules;
 

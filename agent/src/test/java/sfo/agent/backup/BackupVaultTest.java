@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import sfo.agent.rules.BadBackup;
+import sfo.agent.rules.backup.BadBackup;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.BackupHeader;
 import sfo.protocol.model.BackupRef;

@@ -24,6 +24,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import sfo.agent.cli.FakeOperations;
+import sfo.agent.cli.render.Render;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Client;
 import sfo.protocol.control.Frame;

@@ -1,7 +1,4 @@
 package sfo.agent.failover;
-import sfo.protocol.control.Requests.Operator;
-import java.util.OptionalLong;
-import sfo.agent.rules.SagaOrder;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -15,16 +12,18 @@ import com.typesafe.config.ConfigFactory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import sfo.agent.failover.FailoverSaga.Command;
 import sfo.agent.failover.FailoverSaga.Told;
-import sfo.agent.rules.SagaInput;
-import sfo.agent.rules.SagaState;
+import sfo.agent.rules.saga.SagaInput;
+import sfo.agent.rules.saga.SagaRequest;
+import sfo.agent.rules.saga.SagaState;
+import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.events.SagaEvent;
 import sfo.protocol.events.SagaEvent.Kind;
 import sfo.protocol.events.SagaEvent.Outcome;
@@ -94,7 +93,7 @@ class FailoverSagaTest {
     void whatWasLookedAtAheadIsTheCheckpointAndWhatCouldNotBeIsLookedAtAgain() {
         host.failing.put("inspect two", 1);
         ActorRef<Command> actor = start("boot");
-        actor.tell(new FailoverSaga.Submit(new SagaOrder.Prepare(plan(ONE, TWO), 10)));
+        actor.tell(new FailoverSaga.Submit(new SagaRequest.Prepare(plan(ONE, TWO), 10)));
         await().until(() -> host.failing.get("inspect two") == 0 && host.acts.size() == 2);
         assertThat(stored()).isEmpty();
 
@@ -139,7 +138,7 @@ class FailoverSagaTest {
         CountDownLatch go = hold("revert more");
         ActorRef<Command> actor = start("boot");
         await().until(() -> host.changes().contains("revert more"));
-        actor.tell(new FailoverSaga.Submit(new SagaOrder.Adjust("next", plan(ONE, TWO, OPEN, step("other")))));
+        actor.tell(new FailoverSaga.Submit(new SagaRequest.Adjust("next", plan(ONE, TWO, OPEN, step("other")))));
         assertThat(host.changes()).doesNotContain("apply other");
         go.countDown();
         Told.Adjusted adjusted = awaitTold(Told.Adjusted.class);
@@ -183,7 +182,7 @@ class FailoverSagaTest {
     }
 
     private List<String> looked(ActorRef<Command> ref) {
-        ref.tell(new FailoverSaga.Submit(new SagaOrder.Look()));
+        ref.tell(new FailoverSaga.Submit(new SagaRequest.Look()));
         return awaitTold(Told.Looked.class).broken();
     }
 
@@ -364,7 +363,7 @@ class FailoverSagaTest {
         ActorRef<Command> actor = start("boot");
         open(actor, Kind.HAND_OVER, ONE, TWO, OPEN);
         await().until(() -> host.acts.contains("apply two"));
-        actor.tell(new FailoverSaga.Submit(new SagaOrder.MayOpen(System.nanoTime() - 1)));
+        actor.tell(new FailoverSaga.Submit(new SagaRequest.MayOpen(System.nanoTime() - 1)));
         go.countDown();
         assertThat(ended().ended().orElseThrow().outcome()).isEqualTo(Outcome.UNDONE);
         assertThat(host.changes()).doesNotContain("apply open");
@@ -468,8 +467,13 @@ class FailoverSagaTest {
     }
 
     private static void open(ActorRef<Command> ref, Kind kind, Step... steps) {
-        ref.tell(new FailoverSaga.Submit(new SagaOrder.Open(
-                kind, plan(steps), new Claim(2, "b", "x"), new Operator(0, "root", ""), Optional.empty(), OptionalLong.empty())));
+        ref.tell(new FailoverSaga.Submit(new SagaRequest.Open(
+                kind,
+                plan(steps),
+                new Claim(2, "b", "x"),
+                new Operator(0, "root", ""),
+                Optional.empty(),
+                OptionalLong.empty())));
     }
 
     private SagaState ended() {

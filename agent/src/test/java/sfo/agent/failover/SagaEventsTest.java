@@ -1,7 +1,4 @@
 package sfo.agent.failover;
-import sfo.protocol.control.Requests.Operator;
-import java.util.OptionalLong;
-import sfo.agent.rules.SagaOrder;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -14,13 +11,16 @@ import com.typesafe.config.ConfigFactory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import sfo.agent.failover.FailoverSaga.Command;
 import sfo.agent.failover.FailoverSaga.Told;
-import sfo.agent.rules.SagaInput;
-import sfo.agent.rules.SagaState;
+import sfo.agent.rules.saga.SagaInput;
+import sfo.agent.rules.saga.SagaRequest;
+import sfo.agent.rules.saga.SagaState;
+import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.events.SagaEvent;
 import sfo.protocol.model.Claim;
 import sfo.protocol.plan.Phase;
@@ -65,11 +65,13 @@ class SagaEventsTest {
 
     @Test
     void aFailoverAndItsUndoAreReadAsTheyWereWritten() {
-        assertThat(first(new FailoverSaga.Submit(new SagaOrder.Open(
+        assertThat(first(new FailoverSaga.Submit(new SagaRequest.Open(
                         SagaEvent.Kind.FAILOVER,
                         new Plan("files", "b", "a", List.of(ONE, OPEN)),
                         new Claim(2, "b", "x"),
-                        new Operator(0, "root", ""), Optional.empty(), OptionalLong.empty()))))
+                        new Operator(0, "root", ""),
+                        Optional.empty(),
+                        OptionalLong.empty()))))
                 .isInstanceOf(SagaEvent.Opened.class);
         assertThat(told(Told.Ended.class).state().ended().orElseThrow().outcome())
                 .isEqualTo(SagaEvent.Outcome.DONE);

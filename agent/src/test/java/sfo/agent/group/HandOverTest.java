@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
-import sfo.agent.rules.GroupRules.Standing;
-import sfo.agent.rules.member.Wish;
+import sfo.agent.rules.group.GroupRules.Standing;
+import sfo.agent.rules.member.OperatorRequest;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
@@ -142,10 +142,10 @@ class HandOverTest {
         twins.cutPower("b");
         twins.lost = m -> true;
         twins.start("a");
-        ended(twins.wish("a", new Wish.Resume(ROOT)), ExitCode.REFUSED);
+        ended(twins.wish("a", new OperatorRequest.Resume(ROOT)), ExitCode.REFUSED);
         twins.start("b");
         await().atMost(SOON).until(() -> twins.standing("b") == Standing.UNCONFIRMED);
-        ended(twins.wish("b", new Wish.Resume(ROOT)), ExitCode.DONE);
+        ended(twins.wish("b", new OperatorRequest.Resume(ROOT)), ExitCode.DONE);
         assertThat(twins.serving()).containsExactly("b");
     }
 
@@ -153,10 +153,10 @@ class HandOverTest {
     void aResumeIsRefusedWhereAnotherKnowsOfAHigherClaim() throws Exception {
         created();
         twins.cutPower("a");
-        ended(twins.wish("b", new Wish.Failover(failover(), ROOT)), ExitCode.DONE);
+        ended(twins.wish("b", new OperatorRequest.Failover(failover(), ROOT)), ExitCode.DONE);
         twins.lost = m -> true;
         twins.start("a");
-        Answer answer = twins.wish("a", new Wish.Resume(ROOT));
+        Answer answer = twins.wish("a", new OperatorRequest.Resume(ROOT));
         ended(answer, ExitCode.REFUSED);
         assertThat(answer.reasons()).extracting(r -> r.code()).containsExactly("HELD-ELSEWHERE");
         assertThat(twins.serving()).containsExactly("b");
@@ -184,10 +184,10 @@ class HandOverTest {
         created();
         twins.cutPower("a");
         twins.failJournal("b", "group-files", 1);
-        Answer answer = twins.wish("b", new Wish.Failover(failover(), ROOT));
+        Answer answer = twins.wish("b", new OperatorRequest.Failover(failover(), ROOT));
         ended(answer, ExitCode.ROLLED_BACK);
         assertThat(twins.serving()).isEmpty();
-        ended(twins.wish("b", new Wish.Failover(failover(), ROOT)), ExitCode.DONE);
+        ended(twins.wish("b", new OperatorRequest.Failover(failover(), ROOT)), ExitCode.DONE);
         assertThat(twins.serving()).containsExactly("b");
     }
 
@@ -206,16 +206,16 @@ class HandOverTest {
     void whoseAnswerTheJournalDoesNotTakeIsToldWhereToLook() throws Exception {
         failedOver(failover(Optional.of("a is off")));
         twins.failJournal("b", "group-files", 1);
-        Answer answer = twins.wish("b", new Wish.Resolve(ROOT));
+        Answer answer = twins.wish("b", new OperatorRequest.Resolve(ROOT));
         ended(answer, ExitCode.NEEDS_ATTENTION);
         assertThat(answer.text()).contains("sfo status files");
-        ended(twins.wish("b", new Wish.Resolve(ROOT)), ExitCode.DONE);
+        ended(twins.wish("b", new OperatorRequest.Resolve(ROOT)), ExitCode.DONE);
     }
 
     @Test
     void aGroupThatCouldNotStartIsNone() throws Exception {
         twins.fault("a", "open-interface", "apply fail");
-        Answer answer = twins.wish("a", new Wish.Create(Twins.group(), ROOT));
+        Answer answer = twins.wish("a", new OperatorRequest.Create(Twins.group(), ROOT));
         assertThat(answer.exit()).isEqualTo(ExitCode.ROLLED_BACK);
         assertThat(twins.known("a").state().destroyed()).isTrue();
         await().atMost(SOON).until(() -> twins.known("b").state().destroyed());
@@ -224,7 +224,7 @@ class HandOverTest {
     }
 
     private void created() throws Exception {
-        Answer answer = twins.wish("a", new Wish.Create(Twins.group(), ROOT));
+        Answer answer = twins.wish("a", new OperatorRequest.Create(Twins.group(), ROOT));
         assertThat(answer.exit()).as(answer.text()).isEqualTo(ExitCode.DONE);
         await().atMost(SOON)
                 .until(() -> twins.known("b").state().claim().appliance().equals("a"));
@@ -238,11 +238,11 @@ class HandOverTest {
     private void failedOver(Requests.Failover failover) throws Exception {
         created();
         twins.cutPower("a");
-        ended(twins.wish("b", new Wish.Failover(failover, ROOT)), ExitCode.DONE);
+        ended(twins.wish("b", new OperatorRequest.Failover(failover, ROOT)), ExitCode.DONE);
         assertThat(twins.serving()).containsExactly("b");
         twins.start("a");
         await().atMost(SOON).until(() -> {
-            sfo.agent.rules.GroupViews.Known a = twins.known("a");
+            sfo.agent.rules.group.GroupViews.Known a = twins.known("a");
             return a.state().claim().appliance().equals("b")
                     && a.state().servingSaga().isEmpty()
                     && a.state().openOperation().isEmpty()
@@ -263,8 +263,8 @@ class HandOverTest {
         assertThat(answer.exit()).as(answer.text() + answer.reasons()).isEqualTo(exit);
     }
 
-    private static Wish undoWish() {
-        return new Wish.Undo(new Requests.Undo("files", false, false), ROOT);
+    private static OperatorRequest undoWish() {
+        return new OperatorRequest.Undo(new Requests.Undo("files", false, false), ROOT);
     }
 
     /** As soon as a's heartbeat says that it stands by. */

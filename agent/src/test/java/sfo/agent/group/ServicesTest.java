@@ -51,7 +51,7 @@ class ServicesTest {
     private final Set<String> silent = ConcurrentHashMap.newKeySet();
 
     /** No service here compares them. */
-    private static final Sides SIDES = new Sides(
+    private static final ReplicaComparer SIDES = new ReplicaComparer(
             "a",
             (group, volume, call) -> {
                 throw new HostException("no mirror");

@@ -20,9 +20,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import sfo.agent.failover.StepRunner;
-import sfo.agent.rules.GroupRules;
-import sfo.agent.rules.GroupViews;
-import sfo.agent.rules.member.Wish;
+import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.group.GroupViews;
+import sfo.agent.rules.member.OperatorRequest;
 import sfo.config.load.Settings;
 import sfo.ops.embedded.EmbeddedHost;
 import sfo.ops.embedded.World;
@@ -90,12 +90,12 @@ final class Twins implements AutoCloseable {
         hosts.add(host);
         StepRunner runner = new StepRunner(host);
         runners.put(appliance, runner);
-        Surroundings around = new Surroundings(
+        GroupEnvironment around = new GroupEnvironment(
                 settings(appliance),
                 host.bootIdentity().orElseThrow(),
                 Optional.empty(),
                 runner,
-                new Surroundings.Peers() {
+                new GroupEnvironment.Peers() {
                     @Override
                     public void tell(String to, PeerMessage message) {
                         count();
@@ -114,7 +114,7 @@ final class Twins implements AutoCloseable {
                     @Override
                     public void down(String gone) {}
                 },
-                new Surroundings.BackupSource() {
+                new GroupEnvironment.BackupSource() {
                     @Override
                     public CompletionStage<Newest> newestGood(String of, String group) {
                         return CompletableFuture.completedFuture(
@@ -143,11 +143,11 @@ final class Twins implements AutoCloseable {
         world.cutPower(appliance);
     }
 
-    Answer wish(String appliance, Wish kind) throws Exception {
+    Answer wish(String appliance, OperatorRequest kind) throws Exception {
         return begin(appliance, kind).get(60, TimeUnit.SECONDS);
     }
 
-    CompletableFuture<Answer> begin(String appliance, Wish kind) {
+    CompletableFuture<Answer> begin(String appliance, OperatorRequest kind) {
         CompletableFuture<Answer> reply = new CompletableFuture<>();
         agent(appliance).tell(new Groups.ToMember("files", new GroupMember.Wanted(kind, reply, progress -> {})));
         return reply;

@@ -92,7 +92,7 @@ public final class Sample {
         return on(Volume.FileSystem.ZFS, volume(name)).on(Map.of("a", "zfs:tank/" + name, "b", "zfs:tank/" + name));
     }
 
-    static Volume on(Volume.FileSystem type, Volume v) {
+    public static Volume on(Volume.FileSystem type, Volume v) {
         return new Volume(v.name(), v.bytes(), type, v.mode(), v.onLinkLoss(), v.port(), v.backing());
     }
 

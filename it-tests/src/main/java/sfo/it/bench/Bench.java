@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import sfo.agent.demo.EmbeddedLab;
-import sfo.agent.demo.Lab;
-import sfo.agent.demo.NamespaceLab;
-import sfo.agent.demo.Sfo;
+import sfo.agent.lab.EmbeddedLab;
+import sfo.agent.lab.Lab;
+import sfo.agent.lab.NamespaceLab;
+import sfo.agent.lab.Sfo;
 import sfo.config.load.SettingsFile;
 import sfo.protocol.json.Json;
 

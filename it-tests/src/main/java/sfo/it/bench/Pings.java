@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import sfo.agent.demo.Lab;
-import sfo.agent.demo.NamespaceLab;
+import sfo.agent.lab.Lab;
+import sfo.agent.lab.NamespaceLab;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import sfo.agent.demo.Lab;
+import sfo.agent.lab.Lab;
 
 /**
  * What processes of one name hold, as the kernel counts it.

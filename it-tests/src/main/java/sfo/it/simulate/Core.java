@@ -6,23 +6,23 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import sfo.agent.rules.BackupRules;
-import sfo.agent.rules.BadBackup;
-import sfo.agent.rules.DossierRules;
-import sfo.agent.rules.DossierRules.Probe;
-import sfo.agent.rules.GroupRules;
-import sfo.agent.rules.GroupState;
-import sfo.agent.rules.ReadinessRules;
-import sfo.agent.rules.SagaDecision;
-import sfo.agent.rules.SagaInput;
-import sfo.agent.rules.SagaRules;
-import sfo.agent.rules.SagaState;
+import sfo.agent.rules.backup.BackupRules;
+import sfo.agent.rules.backup.BadBackup;
+import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.member.Decision;
 import sfo.agent.rules.member.Input;
 import sfo.agent.rules.member.Member;
 import sfo.agent.rules.member.MemberRules;
 import sfo.agent.rules.member.Memory;
 import sfo.agent.rules.member.Moment;
+import sfo.agent.rules.readiness.LivenessRules;
+import sfo.agent.rules.readiness.LivenessRules.Probe;
+import sfo.agent.rules.readiness.ReadinessRules;
+import sfo.agent.rules.saga.SagaDecision;
+import sfo.agent.rules.saga.SagaInput;
+import sfo.agent.rules.saga.SagaRules;
+import sfo.agent.rules.saga.SagaState;
 import sfo.protocol.control.Views.DossierView;
 import sfo.protocol.control.Views.EvidenceView;
 import sfo.protocol.model.BackupHeader;
@@ -45,7 +45,7 @@ class Core {
     }
 
     DossierView judge(String appliance, List<EvidenceView> told, List<Probe> probes, List<Probe> witnesses) {
-        return DossierRules.judge(appliance, told, probes, witnesses);
+        return LivenessRules.judge(appliance, told, probes, witnesses);
     }
 
     /** What a config backup says of a group. */

@@ -1,5 +1,4 @@
 package sfo.it.simulate;
-import sfo.agent.rules.SagaOrder;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -12,28 +11,28 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Predicate;
-import sfo.agent.rules.BackupParts;
-import sfo.agent.rules.BackupRules;
-import sfo.agent.rules.BadBackup;
-import sfo.agent.rules.DossierRules.Heard;
-import sfo.agent.rules.DossierRules.Probe;
-import sfo.agent.rules.GroupRules;
-import sfo.agent.rules.GroupRules.Standing;
-import sfo.agent.rules.GroupState;
-import sfo.agent.rules.ReadinessRules;
-import sfo.agent.rules.SagaDecision;
-import sfo.agent.rules.SagaInput;
-import sfo.agent.rules.SagaState;
-import sfo.agent.rules.member.Act;
+import sfo.agent.rules.backup.BackupParts;
+import sfo.agent.rules.backup.BackupRules;
+import sfo.agent.rules.backup.BadBackup;
+import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.group.GroupRules.Standing;
+import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.member.Decision;
 import sfo.agent.rules.member.HandOver;
 import sfo.agent.rules.member.Input;
 import sfo.agent.rules.member.Member;
+import sfo.agent.rules.member.MemberEffect;
 import sfo.agent.rules.member.MemberRules;
 import sfo.agent.rules.member.Memory;
 import sfo.agent.rules.member.Moment;
 import sfo.agent.rules.member.Operation;
-import sfo.agent.rules.member.Wish;
+import sfo.agent.rules.member.OperatorRequest;
+import sfo.agent.rules.readiness.LivenessRules.Heard;
+import sfo.agent.rules.readiness.LivenessRules.Probe;
+import sfo.agent.rules.readiness.ReadinessRules;
+import sfo.agent.rules.saga.SagaDecision;
+import sfo.agent.rules.saga.SagaInput;
+import sfo.agent.rules.saga.SagaState;
 import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.control.Views.DossierView;
 import sfo.protocol.control.Views.EvidenceView;
@@ -181,7 +180,7 @@ enum Mutation {
             if (!booted) {
                 return decision;
             }
-            Wish resume = new Wish.Resume(new Operator(0, "agent", ""));
+            OperatorRequest resume = new OperatorRequest.Resume(new Operator(0, "agent", ""));
             Decision begun = super.member(me, state, decision.memory(), now, new Input.Wanted("boot", resume));
             Decision resumed = super.member(me, state, begun.memory(), now, new Input.Claims("boot", Map.of()));
             return then(decision, resumed);
@@ -301,9 +300,9 @@ enum Mutation {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Decision d = super.member(me, state, memory, now, input);
-            List<Act> acts = d.acts().stream()
-                    .map(act -> act instanceof Act.Send s && s.message() instanceof GroupMessage.Acknowledge a
-                            ? new Act.Send(
+            List<MemberEffect> acts = d.acts().stream()
+                    .map(act -> act instanceof MemberEffect.Send s && s.message() instanceof GroupMessage.Acknowledge a
+                            ? new MemberEffect.Send(
                                     s.to(),
                                     new GroupMessage.Acknowledge(a.from(), a.group(), a.proposed(), a.proposed()))
                             : act)
@@ -321,8 +320,8 @@ enum Mutation {
             if (!serves || !(input instanceof Input.Tick)) {
                 return d;
             }
-            List<Act> acts = new ArrayList<>(d.acts());
-            acts.add(new Act.PassUntil(state.definition().get(), now.nanos() + 5_000_000_000L));
+            List<MemberEffect> acts = new ArrayList<>(d.acts());
+            acts.add(new MemberEffect.PassUntil(state.definition().get(), now.nanos() + 5_000_000_000L));
             return new Decision(d.memory(), d.events(), acts);
         }
     }),
@@ -365,8 +364,8 @@ enum Mutation {
             boolean reopens = d.events().stream()
                     .anyMatch(e -> e instanceof GroupEvent.OperationReopened r
                             && r.why().contains("is now claimed by"));
-            Predicate<Act> releases = act -> act instanceof Act.Saga s
-                    && s.order() instanceof SagaInput.Release;
+            Predicate<MemberEffect> releases =
+                    act -> act instanceof MemberEffect.Saga s && s.order() instanceof SagaInput.Release;
             return reopens
                     ? new Decision(
                             d.memory(),
@@ -397,11 +396,12 @@ enum Mutation {
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Decision d = super.member(me, state, memory, now, input);
             Claim known = after(state, d.events()).claim();
-            List<Act> acts = d.acts().stream()
-                    .map(act -> act instanceof Act.Send s
+            List<MemberEffect> acts = d.acts().stream()
+                    .map(act -> act instanceof MemberEffect.Send s
                                     && s.message() instanceof GroupMessage.Acknowledge a
                                     && a.proposed().equals(known)
-                            ? new Act.Send(s.to(), new GroupMessage.Acknowledge(a.from(), a.group(), known, known))
+                            ? new MemberEffect.Send(
+                                    s.to(), new GroupMessage.Acknowledge(a.from(), a.group(), known, known))
                             : act)
                     .toList();
             return new Decision(d.memory(), d.events(), acts);
@@ -544,7 +544,7 @@ enum Mutation {
 
     /** Of two decisions in a row. */
     private static Decision then(Decision first, Decision second) {
-        List<Act> acts = new ArrayList<>(first.acts());
+        List<MemberEffect> acts = new ArrayList<>(first.acts());
         acts.addAll(second.acts());
         List<GroupEvent> events = new ArrayList<>(first.events());
         events.addAll(second.events());

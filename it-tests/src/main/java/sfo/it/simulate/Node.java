@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
-import sfo.agent.rules.Sign;
+import sfo.agent.rules.readiness.PeerResponse;
 import sfo.protocol.control.Requests.Operator;
 
 /** An appliance: its power, its clock, its agent; what befalls it befalls all its groups at once. */
@@ -37,7 +37,7 @@ final class Node {
     private boolean agent;
     private int run;
     /** When the others were heard beside their groups' heartbeats. */
-    private final Map<String, Sign> seen = new HashMap<>();
+    private final Map<String, PeerResponse> seen = new HashMap<>();
 
     /** Until when, and how often of a hundred times, its disk takes nothing that is to be stored. */
     private long diskFails;
@@ -76,12 +76,12 @@ final class Node {
         return power && agent && !frozen;
     }
 
-    Map<String, Sign> seen() {
+    Map<String, PeerResponse> seen() {
         return Map.copyOf(seen);
     }
 
     void sees(Node other) {
-        seen.put(other.name, new Sign(wall(), nanos()));
+        seen.put(other.name, new PeerResponse(wall(), nanos()));
     }
 
     /** Whether the disk takes what is to be stored at this moment. */

@@ -1,5 +1,4 @@
 package sfo.it.simulate;
-import sfo.agent.rules.SagaOrder;
 
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -12,23 +11,24 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import sfo.agent.rules.DefinitionRules;
-import sfo.agent.rules.DossierRules;
-import sfo.agent.rules.GroupRules;
-import sfo.agent.rules.GroupRules.Standing;
-import sfo.agent.rules.GroupState;
-import sfo.agent.rules.LeaseRules;
-import sfo.agent.rules.SagaInput;
-import sfo.agent.rules.SagaState;
-import sfo.agent.rules.Sign;
-import sfo.agent.rules.member.Act;
+import sfo.agent.rules.definition.DefinitionRules;
+import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.group.GroupRules.Standing;
+import sfo.agent.rules.group.GroupState;
+import sfo.agent.rules.group.LeaseRules;
 import sfo.agent.rules.member.Decision;
 import sfo.agent.rules.member.Input;
 import sfo.agent.rules.member.Member;
+import sfo.agent.rules.member.MemberEffect;
 import sfo.agent.rules.member.MemberRules;
 import sfo.agent.rules.member.Memory;
 import sfo.agent.rules.member.Moment;
-import sfo.agent.rules.member.Wish;
+import sfo.agent.rules.member.OperatorRequest;
+import sfo.agent.rules.readiness.LivenessRules;
+import sfo.agent.rules.readiness.PeerResponse;
+import sfo.agent.rules.saga.SagaInput;
+import sfo.agent.rules.saga.SagaRequest;
+import sfo.agent.rules.saga.SagaState;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
@@ -79,7 +79,7 @@ final class Part {
     private final Map<String, Saga> sagas = new TreeMap<>();
     private boolean acceptLoss;
     private List<MirrorState> toldMirrors = List.of();
-    private final Map<String, Wish> wishes = new HashMap<>();
+    private final Map<String, OperatorRequest> wishes = new HashMap<>();
     /** What an operator's command goes on with, by the name under which it is answered. */
     private final Map<String, Runnable> then = new HashMap<>();
     /** An appliance that lives, whose death was proved here because no channel leads there, and no lease binds it. */
@@ -165,20 +165,23 @@ final class Part {
     boolean holdsDead(Part other) {
         Instant death = stored.deaths().get(other.name);
         return death != null
-                && lastSign(other.name).map(Sign::at).filter(death::isBefore).isEmpty();
+                && lastSign(other.name)
+                        .map(PeerResponse::at)
+                        .filter(death::isBefore)
+                        .isEmpty();
     }
 
     /** On any channel. */
-    Optional<Sign> lastSign(String appliance) {
-        return Sign.last(
+    Optional<PeerResponse> lastSign(String appliance) {
+        return PeerResponse.last(
                 Stream.of(memory.lastSigns().get(appliance), node.seen().get(appliance))
                         .flatMap(Stream::ofNullable));
     }
 
     /** What other members tell of it. */
     List<EvidenceView> told(String appliance) {
-        Optional<Sign> told = Optional.ofNullable(memory.told().get(appliance));
-        return DossierRules.withTold(List.of(), told, lastSign(appliance), node.nanos());
+        Optional<PeerResponse> told = Optional.ofNullable(memory.told().get(appliance));
+        return LivenessRules.withTold(List.of(), told, lastSign(appliance), node.nanos());
     }
 
     /** For so long, and without a gap, that whatever is decided here is decided by one who hears {@code other}. */
@@ -410,18 +413,18 @@ final class Part {
                         : event.toString();
     }
 
-    private void carryOut(Act act) {
-        if (act instanceof Act.TellStanding) {
+    private void carryOut(MemberEffect act) {
+        if (act instanceof MemberEffect.TellStanding) {
             tellHolding();
-        } else if (act instanceof Act.Send a) {
+        } else if (act instanceof MemberEffect.Send a) {
             send(a.to(), a.message());
-        } else if (act instanceof Act.Reply a) {
+        } else if (act instanceof MemberEffect.Reply a) {
             replied(a.wish(), a.answer());
-        } else if (act instanceof Act.Saga a) {
+        } else if (act instanceof MemberEffect.Saga a) {
             order(a.saga(), a.order());
-        } else if (act instanceof Act.Assess a) {
+        } else if (act instanceof MemberEffect.Assess a) {
             new Proof(this).assess(a);
-        } else if (act instanceof Act.Prove a) {
+        } else if (act instanceof MemberEffect.Prove a) {
             Proof proof = new Proof(this);
             proof.prove(group.on(a.appliance()), dossier -> {
                 Part other = group.on(a.appliance());
@@ -432,21 +435,21 @@ final class Part {
                 }
                 take(new Input.Proved(a.permit(), dossier.verdict().equals("DEAD")));
             });
-        } else if (act instanceof Act.ExpectWord a) {
+        } else if (act instanceof MemberEffect.ExpectWord a) {
             long mine = ++words;
             node.later(a.millis(), () -> {
                 if (mine == words) {
                     take(new Input.NoWord(a.appliance()));
                 }
             });
-        } else if (act instanceof Act.LookAt a) {
+        } else if (act instanceof MemberEffect.LookAt a) {
             Instant began = node.wall();
             new Proof(this)
                     .prove(
                             group.on(a.appliance()),
                             dossier -> take(new Input.LookedAt(
                                     a.appliance(), dossier.verdict().equals("DEAD"), began)));
-        } else if (act instanceof Act.OpenTargets a) {
+        } else if (act instanceof MemberEffect.OpenTargets a) {
             node.later(
                     10 + world.dice(300),
                     () -> take(new Input.TargetsOpened(
@@ -456,25 +459,25 @@ final class Part {
                                             v.name(), name, v.port(), a.offer().tag()))
                                     .toList(),
                             group.hasVolume() ? group.mirror.offer(this, a.offer()) : "")));
-        } else if (act instanceof Act.AskClaims a) {
+        } else if (act instanceof MemberEffect.AskClaims a) {
             askClaims(a);
-        } else if (act instanceof Act.SayHello) {
+        } else if (act instanceof MemberEffect.SayHello) {
             // no dice: the schedules that are found stay what they were
             node.later(
                     HELLO,
                     () -> group.parts()
                             .filter(other -> other != this && hellosReach(other))
                             .forEach(other -> take(new Input.Hello(other.name, other.state.claim()))));
-        } else if (act instanceof Act.AskSaga a) {
+        } else if (act instanceof MemberEffect.AskSaga a) {
             take(new Input.SagaIs(a.wish(), a.what(), a.saga(), sagaState(a.saga())));
-        } else if (act instanceof Act.PassUntil a) {
+        } else if (act instanceof MemberEffect.PassUntil a) {
             node.later(2 + world.dice(40), () -> {
                 long left = node.millisUntil(a.nanos());
                 passUntil = left > 0 ? world.now() + left : passUntil;
             });
-        } else if (act instanceof Act.AcceptLoss a) {
+        } else if (act instanceof MemberEffect.AcceptLoss a) {
             acceptLoss = a.accepted();
-        } else if (act instanceof Act.KeepMirror a) {
+        } else if (act instanceof MemberEffect.KeepMirror a) {
             if (!a.wanted()) {
                 group.mirror.end(this);
             }
@@ -497,7 +500,7 @@ final class Part {
         return other.node.answers() && world.network.bothWays(Network.LAN, number, other.number);
     }
 
-    private void askClaims(Act.AskClaims a) {
+    private void askClaims(MemberEffect.AskClaims a) {
         node.later(300 + world.dice(700), () -> {
             Map<String, sfo.protocol.peer.Hello.GroupClaim> said = new HashMap<>();
             for (String member : a.members()) {
@@ -531,12 +534,12 @@ final class Part {
 
     // --- operators
 
-    void types(Wish wish) {
+    void types(OperatorRequest wish) {
         types(wish, () -> {});
     }
 
     /** @param next what the command goes on with when it is answered */
-    private void types(Wish wish, Runnable next) {
+    private void types(OperatorRequest wish, Runnable next) {
         if (node.answers() && !node.storable()) {
             world.tell(name + " refuses " + wish.word() + group.of() + ": its disk takes nothing");
         } else if (node.answers()) {
@@ -557,8 +560,9 @@ final class Part {
         wantsMirror(false, () -> types(change(c), () -> wantsMirror(true, () -> {})));
     }
 
-    private Wish change(Requests.MembersChange c) {
-        return new Wish.Change(d -> DefinitionRules.withMembers(d, c, name), "changed", Node.ROOT, c.override());
+    private OperatorRequest change(Requests.MembersChange c) {
+        return new OperatorRequest.Change(
+                d -> DefinitionRules.withMembers(d, c, name), "changed", Node.ROOT, c.override());
     }
 
     private void wantsMirror(boolean wanted, Runnable next) {
@@ -575,30 +579,31 @@ final class Part {
         return state.unmirrored().isEmpty();
     }
 
-    private static String words(Wish wish) {
-        return wish instanceof Wish.Change c && c.override().isPresent()
+    private static String words(OperatorRequest wish) {
+        return wish instanceof OperatorRequest.Change c && c.override().isPresent()
                 ? " --override"
-                : wish instanceof Wish.Failover f
+                : wish instanceof OperatorRequest.Failover f
                         ? (f.request().acceptLoss() ? " --accept-loss" : "")
                                 + (f.request().override().isPresent() ? " --override" : "")
-                        : wish instanceof Wish.Undo u && u.request().acceptLoss() ? " --accept-loss" : "";
+                        : wish instanceof OperatorRequest.Undo u && u.request().acceptLoss() ? " --accept-loss" : "";
     }
 
     /** In the end nobody sits before a command that says nothing. */
     void checkAnswered() {
         if (!then.isEmpty()) {
             String words = then.keySet().stream()
-                    .map(id ->
-                            Optional.ofNullable(wishes.get(id)).map(Wish::word).orElse("a wish for a mirror"))
+                    .map(id -> Optional.ofNullable(wishes.get(id))
+                            .map(OperatorRequest::word)
+                            .orElse("a wish for a mirror"))
                     .collect(Collectors.joining(", "));
             throw new World.Violation("I7", name + " never answered " + words + group.of());
         }
     }
 
     private void replied(String id, Answer answer) {
-        Wish wish = wishes.remove(id);
+        OperatorRequest wish = wishes.remove(id);
         // one that clients may have written to keeps it, and says so by another code
-        if (wish instanceof Wish.Failover
+        if (wish instanceof OperatorRequest.Failover
                 && answer.exit() == ExitCode.ROLLED_BACK
                 && claim().appliance().equals(name)) {
             throw new World.Violation("I2", name + " rolled its failover back, and keeps the claim");
@@ -631,8 +636,8 @@ final class Part {
         return sagaLogs.getOrDefault(id, List.of());
     }
 
-    private void order(String id, SagaOrder order) {
-        if (order instanceof SagaOrder.Open o) {
+    private void order(String id, SagaRequest order) {
+        if (order instanceof SagaRequest.Open o) {
             takesOver = o.kind() == SagaEvent.Kind.FAILOVER;
             if (o.kind() != SagaEvent.Kind.HAND_OVER) {
                 // who resumes on an operator's word does not know what a silent one has
@@ -641,11 +646,11 @@ final class Part {
                         : o.by().uid() == 0 && o.by().user().equals("root");
             }
             saga(id).open(o, node.boot(), node.wall());
-        } else if (order instanceof SagaOrder.MayOpen longer) {
+        } else if (order instanceof SagaRequest.MayOpen longer) {
             saga(id).mayOpen(longer.until());
-        } else if (order instanceof SagaOrder.Wake) {
+        } else if (order instanceof SagaRequest.Wake) {
             saga(id);
-        } else if (order instanceof SagaOrder.Adjust a) {
+        } else if (order instanceof SagaRequest.Adjust a) {
             saga(id).adjust(a);
         } else if (order instanceof SagaInput input) {
             if (input instanceof SagaInput.Undo) {
@@ -656,11 +661,11 @@ final class Part {
     }
 
     private boolean puttingUpWithLoss() {
-        Optional<Wish> what = memory.operation().map(o -> o.what());
-        return what.filter(w -> (w instanceof Wish.Failover f
+        Optional<OperatorRequest> what = memory.operation().map(o -> o.what());
+        return what.filter(w -> (w instanceof OperatorRequest.Failover f
                                 && (f.request().acceptLoss()
                                         || f.request().override().isPresent()))
-                        || (w instanceof Wish.Undo u && u.request().acceptLoss()))
+                        || (w instanceof OperatorRequest.Undo u && u.request().acceptLoss()))
                 .isPresent();
     }
 

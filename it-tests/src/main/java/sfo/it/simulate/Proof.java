@@ -7,16 +7,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
-import sfo.agent.rules.BackupRules;
-import sfo.agent.rules.DossierRules.Heard;
-import sfo.agent.rules.DossierRules.Probe;
-import sfo.agent.rules.LeaseRules;
-import sfo.agent.rules.ReadinessRules;
-import sfo.agent.rules.Sign;
-import sfo.agent.rules.member.Act;
+import sfo.agent.rules.backup.BackupRules;
+import sfo.agent.rules.group.LeaseRules;
 import sfo.agent.rules.member.Assessment;
 import sfo.agent.rules.member.Input;
-import sfo.agent.rules.member.Wish;
+import sfo.agent.rules.member.MemberEffect;
+import sfo.agent.rules.member.OperatorRequest;
+import sfo.agent.rules.readiness.LivenessRules.Heard;
+import sfo.agent.rules.readiness.LivenessRules.Probe;
+import sfo.agent.rules.readiness.PeerResponse;
+import sfo.agent.rules.readiness.ReadinessRules;
 import sfo.protocol.control.Views.DossierView;
 import sfo.protocol.control.Views.EvidenceView;
 import sfo.protocol.model.GroupDefinition;
@@ -83,11 +83,11 @@ final class Proof {
         return apart;
     }
 
-    void assess(Act.Assess a) {
+    void assess(MemberEffect.Assess a) {
         Part from = part.group.on(a.from());
         Instant began = part.node.wall();
         Runnable validate = () -> part.take(new Input.Assessed(a.wish(), a.what(), Optional.empty(), "no such wish"));
-        if (a.what() instanceof Wish.Failover f) {
+        if (a.what() instanceof OperatorRequest.Failover f) {
             prove(from, dossier -> {
                 boolean override = f.request().override().isPresent();
                 // of three and more an override is a minority's claim, too: another one may be served by another
@@ -115,7 +115,7 @@ final class Proof {
     }
 
     private List<Reason> readiness(
-            Act.Assess a, GroupDefinition group, Optional<String> flaw, DossierView dossier, Instant began) {
+            MemberEffect.Assess a, GroupDefinition group, Optional<String> flaw, DossierView dossier, Instant began) {
         if (part.group.hasVolume()) {
             part.group.mirror.examine(part);
         }
@@ -132,7 +132,7 @@ final class Proof {
                 a.from(),
                 mirrors,
                 a.said(),
-                part.lastSign(a.from()).map(Sign::at),
+                part.lastSign(a.from()).map(PeerResponse::at),
                 death,
                 flaw,
                 List.of("eth0", "eth1"),

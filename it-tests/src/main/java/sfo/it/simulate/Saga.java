@@ -1,5 +1,4 @@
 package sfo.it.simulate;
-import sfo.agent.rules.SagaOrder;
 
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -10,12 +9,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import sfo.agent.rules.Adjustment;
-import sfo.agent.rules.SagaAct;
-import sfo.agent.rules.SagaDecision;
-import sfo.agent.rules.SagaInput;
-import sfo.agent.rules.SagaState;
 import sfo.agent.rules.member.Input;
+import sfo.agent.rules.saga.Adjustment;
+import sfo.agent.rules.saga.SagaDecision;
+import sfo.agent.rules.saga.SagaEffect;
+import sfo.agent.rules.saga.SagaInput;
+import sfo.agent.rules.saga.SagaRequest;
+import sfo.agent.rules.saga.SagaState;
 import sfo.protocol.events.SagaEvent;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Plan;
@@ -32,7 +32,7 @@ final class Saga {
     private boolean released;
     private boolean storing;
     private final List<SagaInput> afterAdjusting = new ArrayList<>();
-    private Optional<SagaOrder.Adjust> asked = Optional.empty();
+    private Optional<SagaRequest.Adjust> asked = Optional.empty();
 
     private List<SagaEvent> unstored = List.of();
 
@@ -55,7 +55,7 @@ final class Saga {
 
     private SagaInput journalRead(boolean again) {
         return new SagaInput.JournalRead(
-                again, state.isOf(part.node.boot()), Optional.empty(), asked.map(SagaOrder.Adjust::plan));
+                again, state.isOf(part.node.boot()), Optional.empty(), asked.map(SagaRequest.Adjust::plan));
     }
 
     /** As a member's; what is on its way to the host goes on meanwhile. */
@@ -84,7 +84,7 @@ final class Saga {
         }
     }
 
-    void open(SagaOrder.Open o, String boot, Instant at) {
+    void open(SagaRequest.Open o, String boot, Instant at) {
         if (state.opened().isEmpty()) {
             openUntil = o.openUntil();
         }
@@ -103,7 +103,7 @@ final class Saga {
         }
     }
 
-    void adjust(SagaOrder.Adjust order) {
+    void adjust(SagaRequest.Adjust order) {
         if (asked.isPresent() || state.adjusting().isPresent()) {
             part.node.later(20, () -> adjust(order));
             return;
@@ -230,8 +230,8 @@ final class Saga {
                         + (event instanceof SagaEvent.HandOverEnded h ? " opened=" + h.opened() : "");
     }
 
-    private void carryOut(SagaAct act) {
-        if (act instanceof SagaAct.TakeCheckpoint) {
+    private void carryOut(SagaEffect act) {
+        if (act instanceof SagaEffect.TakeCheckpoint) {
             part.node.later(5 + part.world.dice(40), () -> {
                 Map<String, Facts> before = new HashMap<>();
                 for (Step step : state.plan().steps()) {
@@ -241,14 +241,14 @@ final class Saga {
                 }
                 take(new SagaInput.CheckpointTaken(Map.copyOf(before), ""));
             });
-        } else if (act instanceof SagaAct.Apply a) {
+        } else if (act instanceof SagaEffect.Apply a) {
             part.hands.apply(this, id, a.step(), false);
-        } else if (act instanceof SagaAct.Settle a) {
+        } else if (act instanceof SagaEffect.Settle a) {
             part.hands.apply(this, id, a.step(), true);
-        } else if (act instanceof SagaAct.Revert a) {
+        } else if (act instanceof SagaEffect.Revert a) {
             part.node.later(
                     300L * a.failures(), () -> part.hands.revert(this, id, a.step(), state.goesBackTo(a.step())));
-        } else if (act instanceof SagaAct.Check a) {
+        } else if (act instanceof SagaEffect.Check a) {
             part.node.later(
                     5 + part.world.dice(60),
                     () -> take(new SagaInput.Checked(a.done().stream()
@@ -257,24 +257,24 @@ final class Saga {
                             .map(step -> step.resource().title())
                             .findFirst()
                             .orElse(""))));
-        } else if (act instanceof SagaAct.Adjust) {
+        } else if (act instanceof SagaEffect.Adjust) {
             adjusted(state.plan(), state.adjusting().orElseThrow().plan());
-        } else if (act instanceof SagaAct.AdjustBack a) {
+        } else if (act instanceof SagaEffect.AdjustBack a) {
             change(
                     state.adjusting().orElseThrow().plan(),
                     state.plan(),
                     error -> take(new SagaInput.AdjustOver(a.why() + error)));
-        } else if (act instanceof SagaAct.TellAdjusted a) {
+        } else if (act instanceof SagaEffect.TellAdjusted a) {
             asked.ifPresent(order -> part.take(new Input.SagaAdjusted(id, order.id(), a.error())));
             asked = Optional.empty();
-        } else if (act instanceof SagaAct.TellReleased) {
+        } else if (act instanceof SagaEffect.TellReleased) {
             part.take(new Input.SagaWantsHandOver(id, state));
-        } else if (act instanceof SagaAct.TellPermitStored a) {
+        } else if (act instanceof SagaEffect.TellPermitStored a) {
             part.take(new Input.PermitStored(a.permit()));
-        } else if (act instanceof SagaAct.TellEnded) {
+        } else if (act instanceof SagaEffect.TellEnded) {
             part.hands.ended(id, state);
             part.take(new Input.SagaEnded(id, state));
-        } else if (act instanceof SagaAct.TellNeverOpened) {
+        } else if (act instanceof SagaEffect.TellNeverOpened) {
             part.take(new Input.SagaNeverOpened(id));
         }
     }

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.stream.LongStream;
-import sfo.agent.rules.member.Wish;
+import sfo.agent.rules.member.OperatorRequest;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.Lease;
 import sfo.protocol.model.Terms;
@@ -108,7 +108,8 @@ final class Simulation {
             group.clients();
             world.later(
                     2_000,
-                    () -> group.on(group.definition().home()).types(new Wish.Create(group.definition(), Node.ROOT)));
+                    () -> group.on(group.definition().home())
+                            .types(new OperatorRequest.Create(group.definition(), Node.ROOT)));
         }
         world.runUntil(MADE);
         for (Action action : actions) {
@@ -183,16 +184,17 @@ final class Simulation {
             case FAILOVER -> part.types(failover(group, false, false));
             case FAILOVER_ACCEPT_LOSS -> part.types(failover(group, true, false));
             case FAILOVER_OVERRIDE -> part.types(failover(group, false, true));
-            case UNDO -> part.types(new Wish.Undo(new Requests.Undo(group, false, false), Node.ROOT));
-            case UNDO_ACCEPT_LOSS -> part.types(new Wish.Undo(new Requests.Undo(group, true, false), Node.ROOT));
+            case UNDO -> part.types(new OperatorRequest.Undo(new Requests.Undo(group, false, false), Node.ROOT));
+            case UNDO_ACCEPT_LOSS ->
+                part.types(new OperatorRequest.Undo(new Requests.Undo(group, true, false), Node.ROOT));
             case CHANGE_TERMS -> changeTerms(part.group, action.number());
             case CHANGE_MEMBERS -> changeMembers(part.group, World.name(action.other()), action.number());
-            case RESUME -> part.types(new Wish.Resume(Node.ROOT));
+            case RESUME -> part.types(new OperatorRequest.Resume(Node.ROOT));
             case RESOLVE -> {
                 if (part.needsOperator() || part.abstains()) {
                     part.group.excuse("resolve on " + node.name);
                 }
-                part.types(new Wish.Resolve(Node.ROOT));
+                part.types(new OperatorRequest.Resolve(Node.ROOT));
             }
         }
     }
@@ -205,7 +207,8 @@ final class Simulation {
         group.parts()
                 .filter(Part::isServing)
                 .findFirst()
-                .ifPresent(part -> part.types(new Wish.Change(d -> d.towards(wanted), "changed", Node.ROOT)));
+                .ifPresent(
+                        part -> part.types(new OperatorRequest.Change(d -> d.towards(wanted), "changed", Node.ROOT)));
     }
 
     /** One more, one less, or, most often, one in the place of {@code other}; now and then whoever needs to know of it. */
@@ -240,8 +243,8 @@ final class Simulation {
                 override));
     }
 
-    private static Wish failover(String group, boolean acceptLoss, boolean override) {
-        return new Wish.Failover(
+    private static OperatorRequest failover(String group, boolean acceptLoss, boolean override) {
+        return new OperatorRequest.Failover(
                 new Requests.Failover(
                         group,
                         Optional.empty(),

@@ -14,11 +14,11 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import sfo.agent.demo.HostDump;
-import sfo.agent.demo.Lab;
-import sfo.agent.demo.NamespaceLab;
-import sfo.agent.demo.Sfo;
-import sfo.agent.demo.Workload;
+import sfo.agent.lab.HostDump;
+import sfo.agent.lab.Lab;
+import sfo.agent.lab.NamespaceLab;
+import sfo.agent.lab.Sfo;
+import sfo.agent.lab.Workload;
 import sfo.it.bench.Usage;
 import sfo.ops.exec.Exec;
 

@@ -3,7 +3,7 @@ package sfo.it.vm;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import sfo.agent.demo.Lab;
+import sfo.agent.lab.Lab;
 import sfo.it.vm.VmTestbed.Report;
 import sfo.it.vm.VmTestbed.Scenario;
 import sfo.protocol.model.Volume;

@@ -5,19 +5,19 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import sfo.agent.demo.Lab;
-import sfo.agent.demo.Programs;
+import sfo.agent.lab.Lab;
+import sfo.agent.lab.Programs;
 import sfo.it.vm.VmTestbed.Report;
 import sfo.it.vm.VmTestbed.Scenario;
 
 /** Tests of adapters that need a kernel of their own, on {@code b}, whose peer has lost its power. */
 final class ContractStory {
     private static final List<String> TESTS = List.of(
-            "sfo.ops.volume.DrbdPrimaryTest",
-            "sfo.ops.share.KernelNfsServerTest",
+            "sfo.ops.volume.drbd.DrbdPrimaryTest",
+            "sfo.ops.share.nfs.KernelNfsServerTest",
             "sfo.ops.iscsi.KernelIscsiServerTest");
 
-    private static final List<String> OF_ZFS = List.of("sfo.ops.volume.ZfsSnapshotsTest");
+    private static final List<String> OF_ZFS = List.of("sfo.ops.volume.snapshot.ZfsSnapshotsTest");
 
     private final VmLab lab;
 

@@ -6,7 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import sfo.agent.demo.Programs;
+import sfo.agent.lab.Programs;
 
 /** What stories of adapters alone have in common: {@link VolumeHand} on every machine, records, and how long each part took. */
 final class Hands {

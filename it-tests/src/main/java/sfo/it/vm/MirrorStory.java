@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import sfo.agent.demo.Lab;
+import sfo.agent.lab.Lab;
 import sfo.it.vm.VmTestbed.Report;
 import sfo.it.vm.VmTestbed.Scenario;
 

@@ -9,10 +9,10 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.concurrent.TimeUnit;
-import sfo.agent.demo.HostDump;
-import sfo.agent.demo.Lab;
-import sfo.agent.demo.Sfo;
-import sfo.agent.demo.Workload;
+import sfo.agent.lab.HostDump;
+import sfo.agent.lab.Lab;
+import sfo.agent.lab.Sfo;
+import sfo.agent.lab.Workload;
 import sfo.it.vm.VmTestbed.Report;
 import sfo.it.vm.VmTestbed.Scenario;
 

@@ -12,7 +12,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import sfo.agent.demo.Lab;
+import sfo.agent.lab.Lab;
 import sfo.protocol.json.Json;
 
 /** A failover and an undo between two machines with kernels of their own. */

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
-import sfo.agent.demo.Programs;
+import sfo.agent.lab.Programs;
 import sfo.protocol.peer.Hello;
 
 /** An agent in a JVM of its own, as {@link TestAgent}: it can be killed, frozen, told things, and asked what it sees. */

@@ -18,9 +18,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
-import sfo.agent.demo.ControlSocket;
-import sfo.agent.demo.Programs;
 import sfo.agent.demo.Tethered;
+import sfo.agent.lab.ControlSocket;
+import sfo.agent.lab.Programs;
 import sfo.ops.exec.Exec;
 import sfo.protocol.peer.GroupMessage;
 

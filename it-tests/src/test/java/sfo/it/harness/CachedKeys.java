@@ -11,7 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import sfo.agent.boot.Keys;
+import sfo.agent.tls.Keys;
 
 /** Generates each set of appliance keys once per JVM. Generating RSA keys takes about as long as starting an agent. */
 final class CachedKeys {

@@ -6,7 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
-import sfo.agent.demo.NamespaceLab;
+import sfo.agent.lab.NamespaceLab;
 
 /**
  * The management controller of an appliance of a lab: OpenIPMI's simulator, which really cuts that one's power. Another

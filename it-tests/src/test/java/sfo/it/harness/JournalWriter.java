@@ -6,7 +6,7 @@ import org.fusesource.leveldbjni.JniDBFactory;
 import org.iq80.leveldb.DB;
 import org.iq80.leveldb.Options;
 import org.iq80.leveldb.WriteOptions;
-import sfo.agent.boot.Journal;
+import sfo.agent.journal.Journal;
 
 /**
  * Checks the journal in a folder as an agent does, and says how many events of the round before are there, without a gap; then

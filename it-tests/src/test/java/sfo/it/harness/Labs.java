@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import sfo.agent.demo.Machine;
-import sfo.agent.demo.NamespaceLab;
+import sfo.agent.lab.NamespaceLab;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
 

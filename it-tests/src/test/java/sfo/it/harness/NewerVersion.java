@@ -30,7 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import sfo.agent.rules.BackupParts;
+import sfo.agent.rules.backup.BackupParts;
 import sfo.protocol.events.StoredEvent;
 import sfo.protocol.json.Json;
 

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
-import sfo.agent.demo.EmbeddedLab;
+import sfo.agent.lab.EmbeddedLab;
 import sfo.ops.embedded.EmbeddedClient;
 import sfo.ops.embedded.World;
 import sfo.protocol.model.Share;

@@ -8,9 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
-import sfo.agent.boot.Tls;
-import sfo.agent.demo.EmbeddedLab;
+import sfo.agent.lab.EmbeddedLab;
 import sfo.agent.membership.HelloClient;
+import sfo.agent.tls.Tls;
 import sfo.config.load.Settings;
 import sfo.config.load.SettingsFile;
 

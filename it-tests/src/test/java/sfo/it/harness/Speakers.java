@@ -21,8 +21,8 @@ import org.fusesource.leveldbjni.JniDBFactory;
 import org.iq80.leveldb.DB;
 import org.iq80.leveldb.DBIterator;
 import org.iq80.leveldb.Options;
-import sfo.agent.demo.Capture;
-import sfo.agent.demo.Lab;
+import sfo.agent.lab.Capture;
+import sfo.agent.lab.Lab;
 
 /** Who spoke for a failover address on the switch, by address or by MAC, and when. */
 public final class Speakers {

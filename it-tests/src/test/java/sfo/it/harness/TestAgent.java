@@ -11,11 +11,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import sfo.agent.boot.AgentContext;
 import sfo.agent.boot.Main;
-import sfo.agent.boot.Part;
-import sfo.agent.boot.StartRefused;
 import sfo.agent.membership.Membership;
+import sfo.agent.runtime.AgentContext;
+import sfo.agent.runtime.Part;
+import sfo.agent.startup.StartRefused;
 import sfo.protocol.peer.PeerMessage;
 
 /**

@@ -8,7 +8,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import sfo.agent.demo.Lab;
+import sfo.agent.lab.Lab;
 import sfo.it.harness.Labs;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;

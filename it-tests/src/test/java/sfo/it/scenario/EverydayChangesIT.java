@@ -6,7 +6,7 @@ import java.nio.file.Files;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
-import sfo.agent.demo.Sfo;
+import sfo.agent.lab.Sfo;
 import sfo.it.harness.Reply;
 import sfo.testing.LongTest;
 

@@ -8,10 +8,10 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
-import sfo.agent.demo.Capture;
-import sfo.agent.demo.Lab;
-import sfo.agent.demo.Sfo;
-import sfo.agent.demo.Workload;
+import sfo.agent.lab.Capture;
+import sfo.agent.lab.Lab;
+import sfo.agent.lab.Sfo;
+import sfo.agent.lab.Workload;
 import sfo.it.harness.Speakers;
 import sfo.testing.LongTest;
 

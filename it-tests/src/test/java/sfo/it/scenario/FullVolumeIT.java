@@ -7,8 +7,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
-import sfo.agent.demo.Lab;
-import sfo.agent.demo.Workload;
+import sfo.agent.lab.Lab;
+import sfo.agent.lab.Workload;
 import sfo.ops.api.Call;
 import sfo.testing.LongTest;
 

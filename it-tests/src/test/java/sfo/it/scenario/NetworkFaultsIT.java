@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import sfo.agent.demo.Lab;
+import sfo.agent.lab.Lab;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
 import sfo.testing.LongTest;

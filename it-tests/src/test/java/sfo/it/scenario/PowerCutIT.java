@@ -18,17 +18,20 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
-import sfo.agent.demo.Capture;
-import sfo.agent.demo.ControlSocket;
-import sfo.agent.demo.HostDump;
-import sfo.agent.demo.Lab;
-import sfo.agent.demo.NamespaceLab;
-import sfo.agent.demo.Sfo;
-import sfo.agent.demo.Workload;
+import sfo.agent.lab.Capture;
+import sfo.agent.lab.ControlSocket;
+import sfo.agent.lab.HostDump;
+import sfo.agent.lab.Lab;
+import sfo.agent.lab.NamespaceLab;
+import sfo.agent.lab.Sfo;
+import sfo.agent.lab.Workload;
 import sfo.it.harness.ForgetfulDisk;
 import sfo.it.harness.Labs;
 import sfo.it.harness.Speakers;
@@ -43,6 +46,7 @@ import sfo.testing.LongTest;
 @Tag("I4")
 @Tag("I6")
 @Timeout(300)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @HostTest
 class PowerCutIT {
     private static final Duration START = Duration.ofMinutes(3);
@@ -296,8 +300,9 @@ class PowerCutIT {
 
     @Test
     @LongTest
+    @Order(Integer.MAX_VALUE)
     void whenBothHadNoPowerTheReplicaAloneHasEverythingButForAnAsynchronousMirror() throws Exception {
-        // Only here, because with this volume every failover needs --accept-loss.
+        // This test runs last, because with this volume every failover needs --accept-loss.
         create(LOOSE, "64M --mode async");
         awaitMirrors("a", "b");
         List<Workload> atWork = clients("records");
@@ -316,11 +321,6 @@ class PowerCutIT {
         powerOn("a");
         awaitMirrors("b", "a");
         sfo.must("b", "undo", Lab.GROUP, "--accept-loss");
-        clients.forEach(Workload::close);
-        clients.clear();
-        awaitMirrors("a", "b");
-        type("share destroy demo " + LOOSE + " -y");
-        type("cdp destroy demo/" + LOOSE + " -y");
     }
 
     @Test

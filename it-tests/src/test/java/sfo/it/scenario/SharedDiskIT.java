@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import sfo.agent.demo.Lab;
-import sfo.agent.demo.Sfo;
-import sfo.agent.demo.Workload;
+import sfo.agent.lab.Lab;
+import sfo.agent.lab.Sfo;
+import sfo.agent.lab.Workload;
 import sfo.it.harness.Labs;
 import sfo.ops.exec.Exec;
 

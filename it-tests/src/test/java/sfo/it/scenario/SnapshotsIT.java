@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import sfo.agent.demo.Lab;
-import sfo.agent.demo.Sfo;
+import sfo.agent.lab.Lab;
+import sfo.agent.lab.Sfo;
 import sfo.testing.LongTest;
 
 /** Replicated by snapshots: a subvolume of a btrfs. */

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
-import sfo.agent.demo.Sfo;
+import sfo.agent.lab.Sfo;
 import sfo.ops.exec.Exec;
 import sfo.testing.LongTest;
 

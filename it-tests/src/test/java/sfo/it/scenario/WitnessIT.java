@@ -7,9 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import sfo.agent.demo.Lab;
-import sfo.agent.demo.NamespaceLab;
-import sfo.agent.demo.Sfo;
+import sfo.agent.lab.Lab;
+import sfo.agent.lab.NamespaceLab;
+import sfo.agent.lab.Sfo;
 import sfo.ops.exec.Exec;
 import sfo.testing.LongTest;
 

@@ -13,12 +13,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import sfo.agent.rules.GroupState;
-import sfo.agent.rules.member.Act;
+import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.member.Assessment;
 import sfo.agent.rules.member.Decision;
 import sfo.agent.rules.member.Input;
 import sfo.agent.rules.member.Member;
+import sfo.agent.rules.member.MemberEffect;
 import sfo.agent.rules.member.Memory;
 import sfo.agent.rules.member.Moment;
 import sfo.protocol.events.GroupEvent;
@@ -129,7 +129,7 @@ class SimulationTest {
                         d.memory(),
                         d.events(),
                         d.acts().stream()
-                                .filter(act -> !(act instanceof Act.Send s
+                                .filter(act -> !(act instanceof MemberEffect.Send s
                                         && s.message() instanceof GroupMessage.AskPermit ask
                                         && ask.claim().equals(state.claim())))
                                 .toList());

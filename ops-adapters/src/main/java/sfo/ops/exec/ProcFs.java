@@ -5,27 +5,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedSet;
-import java.util.TreeSet;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
-import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.exec.Exec;
-import sfo.protocol.model.Volume;
 
 /** Reads what /proc shows about processes and their mounts. A process may exit at any time. */
 public final class ProcFs {
-private ProcFs() {}
-
+    private ProcFs() {}
 
     /** Names of folders may be no text. */
     public static String mountInfo(Path process) throws IOException {

@@ -12,7 +12,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Tools;
-import sfo.ops.share.GroupServers;
+import sfo.ops.server.GroupServers;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.AnsweringTargets;

@@ -36,28 +36,26 @@ import sfo.ops.iscsi.LioModules;
 import sfo.ops.network.Namespace;
 import sfo.ops.network.Network;
 import sfo.ops.network.NetworkChecks;
+import sfo.ops.server.GroupServers;
 import sfo.ops.share.Accounts;
 import sfo.ops.share.AnsweringSharesAdapter;
-import sfo.ops.share.DomainMember;
-import sfo.ops.share.GroupServers;
-import sfo.ops.share.KernelNfsAdapter;
-import sfo.ops.share.NfsServerAdapter;
 import sfo.ops.share.ShareChecks;
-import sfo.ops.share.SmbServerAdapter;
 import sfo.ops.share.StartedAtBoot;
-import sfo.ops.volume.BusyMounts;
-import sfo.ops.volume.DrbdMirror;
-import sfo.ops.volume.FileSystemCheck;
-import sfo.ops.volume.FileSystemMount;
-import sfo.ops.volume.FoundStorage;
+import sfo.ops.share.nfs.KernelNfsAdapter;
+import sfo.ops.share.nfs.NfsServerAdapter;
+import sfo.ops.share.smb.DomainMember;
+import sfo.ops.share.smb.SmbServerAdapter;
 import sfo.ops.volume.Mirror;
-import sfo.ops.volume.MirrorKinds;
-import sfo.ops.volume.MountedVolumes;
-import sfo.ops.volume.PoolImport;
-import sfo.ops.volume.QemuMirror;
-import sfo.ops.volume.SharedDisk;
-import sfo.ops.volume.SnapshotMirror;
 import sfo.ops.volume.StorageNetwork;
+import sfo.ops.volume.drbd.DrbdMirror;
+import sfo.ops.volume.fs.BusyMounts;
+import sfo.ops.volume.fs.FileSystemCheck;
+import sfo.ops.volume.fs.FileSystemMount;
+import sfo.ops.volume.fs.MountedVolumes;
+import sfo.ops.volume.fs.PoolImport;
+import sfo.ops.volume.qemu.QemuMirror;
+import sfo.ops.volume.shared.SharedDisk;
+import sfo.ops.volume.snapshot.SnapshotMirror;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views.NicView;
 import sfo.protocol.control.Views.PluginView;
@@ -82,7 +80,7 @@ public final class LinuxHost implements Host, AutoCloseable {
     private final QemuMirror ownMirror;
     private final DrbdMirror drbd;
     private final SnapshotMirror snapshots;
-    private final MirrorKinds mirror;
+    private final VolumeBackEnds mirror;
     private final GroupServers servers;
     private final Adapter<Resource.NfsServer> kernelNfs;
     private final KernelIscsiAdapter kernelIscsi;
@@ -90,7 +88,7 @@ public final class LinuxHost implements Host, AutoCloseable {
     private final LunFiles lunFiles;
     private final VolumeServices services;
     private final FenceAgents fences;
-    private final FoundStorage found;
+    private final StorageScanner found;
     private final OfflineResources offline;
     private final Settings settings;
     private final Map<String, List<Adapter<? extends Resource>>> families = new TreeMap<>();
@@ -110,7 +108,7 @@ public final class LinuxHost implements Host, AutoCloseable {
         drbd = new DrbdMirror(settings.data().resolve("drbd"), settings.mirrorAddress(), exec);
         snapshots =
                 new SnapshotMirror(settings.data().resolve("snapshots"), storage, keys, settings.snapshotEvery(), exec);
-        mirror = new MirrorKinds(
+        mirror = new VolumeBackEnds(
                 ownMirror,
                 drbd,
                 new SharedDisk(settings.data().resolve("shared"), settings.mirrorAddress(), exec),
@@ -145,7 +143,7 @@ public final class LinuxHost implements Host, AutoCloseable {
                 settings.run().resolve("auto"), exec, new MountedVolumes(exec, this::mountPoint, ownMirror::snapshots));
         families.put("auto-service", List.of(services.adapter()));
         fences = new FenceAgents(exec, settings.peers());
-        found = new FoundStorage(exec, ownMirror.records());
+        found = new StorageScanner(exec, ownMirror.records());
     }
 
     private List<Adapter<? extends Resource>> withoutOffline(Adapter<?>... adapters) {

@@ -9,6 +9,10 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import sfo.ops.api.HostException;
+import sfo.ops.server.ShareDirectories;
+import sfo.ops.share.nfs.KernelExports;
+import sfo.ops.share.nfs.NfsConf;
+import sfo.ops.share.smb.SmbConf;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Share;
@@ -38,7 +42,7 @@ public final class ShareChecks {
     /** Throws unless each share has a usable directory. Creates the default directory if it is missing. */
     public static void requireDirectories(List<Share> shares, Map<String, String> mounts, boolean kernelNfs)
             throws HostException {
-        ShareFolders.require(shares, mounts);
+        ShareDirectories.require(shares, mounts);
         for (Share share : shares) {
             Optional<String> fault = fault(share, mounts, kernelNfs);
             if (fault.isPresent()) {
@@ -50,7 +54,7 @@ public final class ShareChecks {
     /** What is wrong with the directory of a share whose volume is mounted. */
     public static Optional<String> fault(Share share, Map<String, String> mounts, boolean kernelNfs)
             throws HostException {
-        Path directory = ShareFolders.of(share, mounts);
+        Path directory = ShareDirectories.of(share, mounts);
         if (!Files.isDirectory(directory)) {
             return Optional.of(directory + " is missing or is not a directory");
         }

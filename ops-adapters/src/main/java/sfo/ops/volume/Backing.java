@@ -21,10 +21,12 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Native;
+import sfo.ops.volume.fs.CreatedDirectories;
+import sfo.ops.volume.fs.Mounts;
 import sfo.protocol.model.Volume;
 
 /** The file or block device that stores a volume's data. */
-record Backing(Path path, Volume volume) {
+public record Backing(Path path, Volume volume) {
     /** What reads past the cache begin and end at, on any disk of today. */
     private static final int BLOCK = 4096;
 
@@ -34,11 +36,11 @@ record Backing(Path path, Volume volume) {
     private static final long OF_A_HOLE = sum(ByteBuffer.allocate(Mirror.PIECE));
 
     /** @throws HostException unless the path names a file, a block device that is large enough, or a place for a new file */
-    void check() throws HostException {
+    public void check() throws HostException {
         try {
             if (!Files.exists(path)) {
                 if (Files.isSymbolicLink(path)
-                        || MadeFolders.nearest(path).toRealPath().startsWith("/dev")) {
+                        || CreatedDirectories.nearest(path).toRealPath().startsWith("/dev")) {
                     throw new HostException(
                             "device " + path + " does not exist; to list the disks, run: ls -l /dev/disk/by-id");
                 }
@@ -57,7 +59,7 @@ record Backing(Path path, Volume volume) {
     }
 
     /** Whether the file exists and is more than a hole. */
-    boolean hasData() throws HostException {
+    public boolean hasData() throws HostException {
         try {
             return Files.exists(path) && Native.nextData(path, 0) != Long.MAX_VALUE;
         } catch (IOException e) {
@@ -65,7 +67,7 @@ record Backing(Path path, Volume volume) {
         }
     }
 
-    void needLargeEnough() throws HostException {
+    public void needLargeEnough() throws HostException {
         try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
             if (channel.size() < volume.bytes()) {
                 throw new HostException(path + " has " + channel.size() + " bytes; volume " + volume.name() + " needs "
@@ -77,7 +79,7 @@ record Backing(Path path, Volume volume) {
     }
 
     /** A sparse file of the volume's size, durable; nothing for a device. */
-    void make() throws HostException {
+    public void make() throws HostException {
         if (isDevice()) {
             return;
         }
@@ -98,7 +100,7 @@ record Backing(Path path, Volume volume) {
     }
 
     /** Removes a file; a device stays as it is. */
-    void remove() throws HostException {
+    public void remove() throws HostException {
         try {
             if (Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)) {
                 Durable.delete(path);
@@ -109,7 +111,7 @@ record Backing(Path path, Volume volume) {
     }
 
     /** Throws unless the backing exists and nothing else is using it. */
-    void needOpenable() throws HostException {
+    public void needOpenable() throws HostException {
         if (!Files.exists(path)) {
             throw new HostException(
                     "the backing storage of volume " + volume.name() + ", " + path + ", does not exist");
@@ -118,7 +120,7 @@ record Backing(Path path, Volume volume) {
     }
 
     /** Past its mirror nobody may write it, as a distribution does that mounts at boot what its fstab names. */
-    void needFree() throws HostException {
+    public void needFree() throws HostException {
         boolean used;
         try {
             used = isDevice() ? Native.isUsed(path) : !Mounts.of(path).isEmpty();
@@ -133,7 +135,7 @@ record Backing(Path path, Volume volume) {
     }
 
     /** As {@link Mirror#sums}: past the cache of this host, where its file system knows how. */
-    List<Long> sums(long first, int count, Call call) throws HostException {
+    public List<Long> sums(long first, int count, Call call) throws HostException {
         List<Long> sums = new ArrayList<>();
         try (FileChannel channel = open()) {
             ByteBuffer piece = ByteBuffer.allocateDirect(Mirror.PIECE + BLOCK).alignedSlice(BLOCK);
@@ -173,7 +175,7 @@ record Backing(Path path, Volume volume) {
     }
 
     /** Past the cache. QEMU writes whole blocks then, and no volume may end within one. */
-    boolean isWrittenDirectly() throws HostException {
+    public boolean isWrittenDirectly() throws HostException {
         try (FileChannel channel = openDirectly().orElse(null)) {
             return channel != null && volume.bytes() % BLOCK == 0;
         } catch (IOException e) {
@@ -207,7 +209,7 @@ record Backing(Path path, Volume volume) {
         }
     }
 
-    boolean isDevice() {
+    public boolean isDevice() {
         return Files.exists(path) && !Files.isRegularFile(path) && !Files.isDirectory(path);
     }
 }

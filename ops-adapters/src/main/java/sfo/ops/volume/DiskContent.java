@@ -12,12 +12,12 @@ import sfo.ops.exec.Exec;
 import sfo.protocol.model.Volume;
 
 /** The signature that {@code blkid} finds on a device. Absent values are empty. */
-record DiskContent(String type, String uuid, String label) {
+public record DiskContent(String type, String uuid, String label) {
     private static final int NOTHING_FOUND = 2;
     private static final int AMBIGUOUS = 8;
 
     /** Ignores DRBD's metadata for a DRBD volume, so that the file system on its backing device is found. */
-    static DiskContent read(Exec exec, Path device, Volume volume, Call call) throws HostException {
+    public static DiskContent read(Exec exec, Path device, Volume volume, Call call) throws HostException {
         if (!Files.isRegularFile(device)) {
             // Writes by DRBD or by another host bypass the page cache that blkid reads through.
             exec.need(call, "dd", "if=" + device, "iflag=nocache", "count=0", "status=none");
@@ -55,18 +55,18 @@ record DiskContent(String type, String uuid, String label) {
         return tags;
     }
 
-    boolean isBlank() {
+    public boolean isBlank() {
         return type.isEmpty();
     }
 
     /** Whether this is the type of file system, or the pool, that the volume is defined with. */
-    boolean suits(String group, Volume volume) {
+    public boolean suits(String group, Volume volume) {
         return volume.hasPool()
                 ? type.equals("zfs_member") && label.equals(volume.pool(group))
                 : type.equalsIgnoreCase(volume.fileSystem().name());
     }
 
-    String describe() {
+    public String describe() {
         return isBlank() ? "no file system" : type + (uuid.isEmpty() ? "" : " with UUID " + uuid);
     }
 }

@@ -10,18 +10,18 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
 
 /** The identity of a shared disk or DRBD backing device, stored as {@code VOLUME.disk-id} beside the mirror record. */
-record DiskIdFile(Path path) {
+public record DiskIdFile(Path path) {
     /**
      * @param uuid of the file system or pool
      * @param wwid of the hardware, which tells a disk from its clones; empty if unknown
      */
-    record Id(String uuid, String wwid) {}
+    public record Id(String uuid, String wwid) {}
 
-    static DiskIdFile of(Path data, String group, String volume) {
+    public static DiskIdFile of(Path data, String group, String volume) {
         return new DiskIdFile(data.resolve(group).resolve(volume + ".disk-id"));
     }
 
-    Optional<Id> read() throws HostException {
+    public Optional<Id> read() throws HostException {
         if (!Files.exists(path)) {
             return Optional.empty();
         }
@@ -40,7 +40,7 @@ record DiskIdFile(Path path) {
         }
     }
 
-    void write(Id id) throws HostException {
+    public void write(Id id) throws HostException {
         try {
             Durable.write(path, ("UUID=" + id.uuid() + "\nWWID=" + id.wwid() + "\n").getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
@@ -48,7 +48,7 @@ record DiskIdFile(Path path) {
         }
     }
 
-    void delete() throws HostException {
+    public void delete() throws HostException {
         try {
             if (Files.exists(path)) {
                 Durable.delete(path);

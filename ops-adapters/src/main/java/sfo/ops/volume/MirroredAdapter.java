@@ -22,12 +22,12 @@ import sfo.protocol.plan.Resource.MirroredVolume;
  * @param byItself whether the kernel connects primary and replica asynchronously and keeps them connected, so that the
  *     former primary becomes the replica
  */
-record MirroredAdapter(Mirror mirror, Now now, Supplier<List<Lack>> needs, boolean byItself)
+public record MirroredAdapter(Mirror mirror, Now now, Supplier<List<Lack>> needs, boolean byItself)
         implements Adapter<MirroredVolume> {
     private static final Duration POLL = Duration.ofMillis(2);
 
     @FunctionalInterface
-    interface Now {
+    public interface Now {
         Optional<Target> to(String group, Volume volume, Call call) throws HostException;
     }
 

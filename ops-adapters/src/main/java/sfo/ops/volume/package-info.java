@@ -1,4 +1,4 @@
-/** Volumes: the block mirror on qemu-storage-daemon, and the file systems on it. */
+/** The interface of a volume back end, and what all back ends share. Each back end has its own subpackage. */
 @NullMarked
 package sfo.ops.volume;
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
-import sfo.ops.volume.MountedVolumes;
+import sfo.ops.volume.fs.MountedVolumes;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.AutoService.Kind;
 import sfo.protocol.model.AutoService.Selection;

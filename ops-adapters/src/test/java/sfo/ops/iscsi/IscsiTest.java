@@ -19,7 +19,7 @@ class IscsiTest {
     @ParameterizedTest
     @CsvSource({
         "3f80000000000000, unexpected login response: opcode 0x3f",
-        "2387000000ffffff, a message of 16777215 bytes",
+        "2387000000ffffff, message of 16777215 bytes",
         "230400000000, EOFException",
     })
     void aReplyThatIsNoneIsSaid(String begin, String words) throws IOException {
@@ -39,7 +39,7 @@ class IscsiTest {
 
     @Test
     void aTargetThatWantsToNegotiateMoreIsNotWaitedFor() throws IOException {
-        refused("2304000000000000" + REST, "negotiate");
+        refused("2304000000000000" + REST, "negotiation");
     }
 
     private static void refused(String reply, String words) throws IOException {

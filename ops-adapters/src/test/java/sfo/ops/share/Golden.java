@@ -5,10 +5,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 
 /** Files that were read by people and found right. */
-final class Golden {
+public final class Golden {
     private Golden() {}
 
-    static String read(String name) throws java.io.IOException {
+    public static String read(String name) throws java.io.IOException {
         try (InputStream in = Objects.requireNonNull(Golden.class.getResourceAsStream(name), name)) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }

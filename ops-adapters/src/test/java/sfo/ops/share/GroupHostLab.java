@@ -53,7 +53,7 @@ public final class GroupHostLab implements AutoCloseable {
         ip("-n sfo-" + group + " link set fo0 up");
     }
 
-    void shut() throws HostException {
+    public void shut() throws HostException {
         ip("-n sfo-" + group + " link set fo0 down");
     }
 
@@ -69,7 +69,7 @@ public final class GroupHostLab implements AutoCloseable {
     }
 
     /** What smbclient says to commands at one share; output and errors together. */
-    String smb(String share, String user, String commands) throws HostException {
+    public String smb(String share, String user, String commands) throws HostException {
         Exec.Output output =
                 client("smbclient", "-s", "/dev/null", "-U", user, "//" + ADDRESS + "/" + share, "-c", commands);
         return output.out() + output.err();
@@ -90,7 +90,7 @@ public final class GroupHostLab implements AutoCloseable {
         return Call.within(Duration.ofSeconds(seconds));
     }
 
-    static Share share(String name, Share.Protocol protocol, int id, String path) {
+    public static Share share(String name, Share.Protocol protocol, int id, String path) {
         return new Share(name, protocol, "tank", path, false, true, List.of(), id, options(protocol));
     }
 
@@ -99,11 +99,11 @@ public final class GroupHostLab implements AutoCloseable {
     }
 
     /** Guests come as nobody. */
-    static void forEveryone(Path path) throws IOException {
+    public static void forEveryone(Path path) throws IOException {
         Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwxrwxrwx"));
     }
 
-    static Map<String, String> mounts(Path volume) {
+    public static Map<String, String> mounts(Path volume) {
         return Map.of("tank", volume.toString());
     }
 

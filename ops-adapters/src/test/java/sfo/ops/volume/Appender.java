@@ -14,7 +14,7 @@ import java.util.Locale;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** A client that appends numbered records, each with fsync, and remembers which were acknowledged. */
-final class Appender {
+public final class Appender {
     private static final int RECORD = 512;
 
     private final Path file;
@@ -24,7 +24,7 @@ final class Appender {
     private volatile long longestNanos;
     private volatile String end = "";
 
-    Appender(Path file) {
+    public Appender(Path file) {
         this.file = file;
         this.thread = new Thread(this::run, "appender");
         thread.setDaemon(true);
@@ -49,24 +49,24 @@ final class Appender {
         return String.format(Locale.ROOT, "%0" + (RECORD - 1) + "d\n", number);
     }
 
-    int acknowledged() {
+    public int acknowledged() {
         return acknowledged.get();
     }
 
-    Duration longest() {
+    public Duration longest() {
         return Duration.ofNanos(longestNanos);
     }
 
-    void forget() {
+    public void forget() {
         longestNanos = 0;
     }
 
-    String end() {
+    public String end() {
         return end;
     }
 
     /** How many records were acknowledged in all. */
-    int finish() throws InterruptedException {
+    public int finish() throws InterruptedException {
         stop = true;
         thread.join(40_000);
         if (thread.isAlive()) {
@@ -76,7 +76,7 @@ final class Appender {
     }
 
     /** The numbers below {@code count} that are not in the file as they were written. */
-    static List<Integer> missing(Path file, int count) throws IOException {
+    public static List<Integer> missing(Path file, int count) throws IOException {
         byte[] bytes = Files.exists(file) ? Files.readAllBytes(file) : new byte[0];
         List<Integer> missing = new ArrayList<>();
         for (int i = 0; i < count; i++) {

@@ -16,20 +16,21 @@ import javax.net.ssl.TrustManagerFactory;
 import sfo.config.load.Settings;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.qemu.MirrorRig;
 
 /** Signs appliances' certificates, as {@code sfo agent keys} does, in milliseconds. */
-final class Authority {
+public final class Authority {
     private final Exec exec;
     private final Path folder;
 
     /** @param folder for all that it makes */
-    Authority(Exec exec, Path folder) throws IOException, HostException {
+    public Authority(Exec exec, Path folder) throws IOException, HostException {
         this.exec = exec;
         this.folder = Files.createDirectories(folder);
         make("ca", "-addext", "keyUsage=critical,keyCertSign");
     }
 
-    Settings.Tls keys(String appliance) throws HostException {
+    public Settings.Tls keys(String appliance) throws HostException {
         make(
                 appliance,
                 "-CA",
@@ -53,7 +54,7 @@ final class Authority {
     }
 
     /** As an agent has it: trusts whom this authority signed. */
-    SSLContext context(String appliance) throws IOException, GeneralSecurityException, HostException {
+    public SSLContext context(String appliance) throws IOException, GeneralSecurityException, HostException {
         char[] password = "secret".toCharArray();
         openssl(
                 List.of(
@@ -84,7 +85,7 @@ final class Authority {
     }
 
     /** From now on the certificate of that appliance is one that ended yesterday. */
-    void expire(String appliance) throws HostException {
+    public void expire(String appliance) throws HostException {
         String request =
                 openssl(List.of("req", "-new", "-key", file(appliance + ".key"), "-subj", "/CN=" + appliance), "");
         List<String> words = new ArrayList<>(List.of("x509", "-req", "-days", "-1", "-out", file(appliance + ".crt")));

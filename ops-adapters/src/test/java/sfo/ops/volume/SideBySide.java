@@ -16,4 +16,4 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 @Retention(RetentionPolicy.RUNTIME)
 @Tag("side-by-side")
 @ResourceLock(value = "mounts", mode = ResourceAccessMode.READ)
-@interface SideBySide {}
+public @interface SideBySide {}

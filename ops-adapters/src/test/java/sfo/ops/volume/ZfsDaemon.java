@@ -10,12 +10,13 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.fs.Mounts;
 
 /**
  * A real ZFS of a host of its own: zfs-fuse in a mount namespace where its sockets, locks and caches are private, while mounts
  * below one folder are shared with the test, and those of other tests are gone. Process 1 of its namespace is killed with all else.
  */
-final class ZfsDaemon {
+public final class ZfsDaemon {
     private static final Duration START = Duration.ofMinutes(1);
 
     private static final String SCRIPT = """
@@ -30,7 +31,7 @@ final class ZfsDaemon {
             exec zfs-fuse --no-daemon --no-kstat-mount --max-arc-size 16 --pidfile /run/zfs/pid
             """;
 
-    static final Map<String, String> NEEDS =
+    public static final Map<String, String> NEEDS =
             Map.of("zfs-fuse", "zfs-fuse", "zpool", "zfs-fuse", "zfs", "zfs-fuse", "unshare", "util-linux");
 
     private final Exec exec;
@@ -39,7 +40,7 @@ final class ZfsDaemon {
     private final ProcessHandle init;
 
     /** @param folder below which its mounts are seen by the test, and the test's by it */
-    ZfsDaemon(Exec exec, String host, Path folder) throws Exception {
+    public ZfsDaemon(Exec exec, String host, Path folder) throws Exception {
         this.exec = exec;
         this.folder = folder;
         if (Mounts.at(folder).isEmpty()) {
@@ -76,17 +77,17 @@ final class ZfsDaemon {
     }
 
     /** The words before a command, for it to find this daemon. */
-    List<String> within() {
+    public List<String> within() {
         return List.of("nsenter", "-t", String.valueOf(init.pid()), "-m", "-u", "--");
     }
 
     /** So that no command of it ends, until it goes on. */
-    void pause(boolean pause) throws Exception {
+    public void pause(boolean pause) throws Exception {
         exec.need(call(), "kill", pause ? "-STOP" : "-CONT", String.valueOf(init.pid()));
     }
 
     /** SIGKILL: its mounts stay as dead ones, which are taken away. */
-    void kill() throws Exception {
+    public void kill() throws Exception {
         init.destroyForcibly();
         if (!unshare.waitFor(20, TimeUnit.SECONDS)) {
             throw new IllegalStateException("zfs-fuse (process " + init.pid() + ") can't be killed");
@@ -99,7 +100,7 @@ final class ZfsDaemon {
     }
 
     /** When all daemons of the folder are gone. */
-    static void unshare(Exec exec, Path folder) throws Exception {
+    public static void unshare(Exec exec, Path folder) throws Exception {
         if (Mounts.at(folder).isPresent()) {
             exec.need(call(), "umount", "--lazy", folder.toString());
         }

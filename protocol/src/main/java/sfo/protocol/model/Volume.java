@@ -100,7 +100,9 @@ public record Volume(
         return on(kept);
     }
 
-    public VolumeKind kind() { return VolumeKind.of(backing.values()); }
+    public VolumeKind kind() {
+        return VolumeKind.of(backing.values());
+    }
 
     /** The same, on this backing. */
     public Volume on(Map<String, String> other) {

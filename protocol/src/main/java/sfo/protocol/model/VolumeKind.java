@@ -68,48 +68,98 @@ public sealed interface VolumeKind {
 
     /** Mirrored by qemu-storage-daemon, on a file or device that each member chooses. */
     record BuiltIn() implements VolumeKind {
-        @Override public <T> T accept(Visitor<T> visitor) { return visitor.builtIn(this); }
+        @Override
+        public <T> T accept(Visitor<T> visitor) {
+            return visitor.builtIn(this);
+        }
 
-        @Override public Optional<String> commonBacking() { return Optional.empty(); }
+        @Override
+        public Optional<String> commonBacking() {
+            return Optional.empty();
+        }
 
-        @Override public List<String> plugins() { return List.of("PrimaryVolume", "MirroredVolume"); }
+        @Override
+        public List<String> plugins() {
+            return List.of("PrimaryVolume", "MirroredVolume");
+        }
 
-        @Override public boolean mirrorsBlocks() { return true; }
+        @Override
+        public boolean mirrorsBlocks() {
+            return true;
+        }
     }
 
     /** A DRBD resource. */
     record Drbd(String resource) implements VolumeKind {
-        @Override public <T> T accept(Visitor<T> visitor) { return visitor.drbd(this); }
+        @Override
+        public <T> T accept(Visitor<T> visitor) {
+            return visitor.drbd(this);
+        }
 
-        @Override public Optional<String> commonBacking() { return Optional.of(Volume.DRBD + resource); }
+        @Override
+        public Optional<String> commonBacking() {
+            return Optional.of(Volume.DRBD + resource);
+        }
 
-        @Override public List<String> plugins() { return List.of(Volume.DRBD_PLUGIN); }
+        @Override
+        public List<String> plugins() {
+            return List.of(Volume.DRBD_PLUGIN);
+        }
 
-        @Override public boolean mirrorsBlocks() { return true; }
+        @Override
+        public boolean mirrorsBlocks() {
+            return true;
+        }
 
-        @Override public Optional<String> hostName() { return Optional.of(resource); }
+        @Override
+        public Optional<String> hostName() {
+            return Optional.of(resource);
+        }
 
-        @Override public Optional<String> commonDevice() { return Optional.of("/dev/drbd/by-res/" + resource); }
+        @Override
+        public Optional<String> commonDevice() {
+            return Optional.of("/dev/drbd/by-res/" + resource);
+        }
     }
 
     /** One disk that every member can reach. */
     record SharedDisk(String device) implements VolumeKind {
         /** Whether the members must log in to an iSCSI target to reach the disk. */
-        public boolean isLun() { return device.startsWith(Volume.LUN); }
-
-        @Override public <T> T accept(Visitor<T> visitor) { return visitor.sharedDisk(this); }
-
-        @Override public Optional<String> commonBacking() { return Optional.of(Volume.SHARED + device); }
-
-        @Override public List<String> plugins() {
-            return isLun() ? List.of(Volume.RESERVATIONS_PLUGIN, Volume.SESSIONS_PLUGIN) : List.of(Volume.RESERVATIONS_PLUGIN);
+        public boolean isLun() {
+            return device.startsWith(Volume.LUN);
         }
 
-        @Override public boolean hasReplica() { return false; }
+        @Override
+        public <T> T accept(Visitor<T> visitor) {
+            return visitor.sharedDisk(this);
+        }
 
-        @Override public Optional<String> hostName() { return Optional.of(device); }
+        @Override
+        public Optional<String> commonBacking() {
+            return Optional.of(Volume.SHARED + device);
+        }
 
-        @Override public Optional<String> commonDevice() { return Optional.of(device); }
+        @Override
+        public List<String> plugins() {
+            return isLun()
+                    ? List.of(Volume.RESERVATIONS_PLUGIN, Volume.SESSIONS_PLUGIN)
+                    : List.of(Volume.RESERVATIONS_PLUGIN);
+        }
+
+        @Override
+        public boolean hasReplica() {
+            return false;
+        }
+
+        @Override
+        public Optional<String> hostName() {
+            return Optional.of(device);
+        }
+
+        @Override
+        public Optional<String> commonDevice() {
+            return Optional.of(device);
+        }
     }
 
     /** Part of a pool that each member has, replicated by sending snapshots. It has no size of its own. */
@@ -120,23 +170,47 @@ public sealed interface VolumeKind {
 
     /** A btrfs subvolume. */
     record Subvolume(String path) implements BySnapshots {
-        @Override public <T> T accept(Visitor<T> visitor) { return visitor.subvolume(this); }
+        @Override
+        public <T> T accept(Visitor<T> visitor) {
+            return visitor.subvolume(this);
+        }
 
-        @Override public Optional<String> commonBacking() { return Optional.of(Volume.SUBVOLUME + path); }
+        @Override
+        public Optional<String> commonBacking() {
+            return Optional.of(Volume.SUBVOLUME + path);
+        }
 
-        @Override public List<String> plugins() { return List.of(Volume.BTRFS_PLUGIN); }
+        @Override
+        public List<String> plugins() {
+            return List.of(Volume.BTRFS_PLUGIN);
+        }
 
-        @Override public String scrubCommand() { return "btrfs scrub start " + path; }
+        @Override
+        public String scrubCommand() {
+            return "btrfs scrub start " + path;
+        }
     }
 
     /** A ZFS dataset. */
     record Dataset(String name) implements BySnapshots {
-        @Override public <T> T accept(Visitor<T> visitor) { return visitor.dataset(this); }
+        @Override
+        public <T> T accept(Visitor<T> visitor) {
+            return visitor.dataset(this);
+        }
 
-        @Override public Optional<String> commonBacking() { return Optional.of(Volume.DATASET + name); }
+        @Override
+        public Optional<String> commonBacking() {
+            return Optional.of(Volume.DATASET + name);
+        }
 
-        @Override public List<String> plugins() { return List.of(Volume.ZFS_PLUGIN); }
+        @Override
+        public List<String> plugins() {
+            return List.of(Volume.ZFS_PLUGIN);
+        }
 
-        @Override public String scrubCommand() { return "zpool scrub " + name.substring(0, name.indexOf('/')); }
+        @Override
+        public String scrubCommand() {
+            return "zpool scrub " + name.substring(0, name.indexOf('/'));
+        }
     }
 }

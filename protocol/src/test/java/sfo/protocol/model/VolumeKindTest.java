@@ -9,9 +9,23 @@ import sfo.protocol.json.Json;
 
 class VolumeKindTest {
     @ParameterizedTest
-    @CsvSource({"'', BuiltIn, true, true", "/dev/sdb, BuiltIn, true, true", "drbd:r0, Drbd, true, true", "shared:/dev/sdc, SharedDisk, false, false", "btrfs:/srv/pool/v, Subvolume, true, false", "zfs:tank/v, Dataset, true, false"})
+    @CsvSource({
+        "'', BuiltIn, true, true",
+        "/dev/sdb, BuiltIn, true, true",
+        "drbd:r0, Drbd, true, true",
+        "shared:/dev/sdc, SharedDisk, false, false",
+        "btrfs:/srv/pool/v, Subvolume, true, false",
+        "zfs:tank/v, Dataset, true, false"
+    })
     void kindIsDerivedFromTheBackingAndNotStored(String backing, String name, boolean replica, boolean blocks) {
-        Volume volume = new Volume("v", 1L << 30, Volume.FileSystem.EXT4, Volume.Mode.SYNCHRONOUS, Volume.LinkLoss.SOLO, 10809, Map.of("a", backing));
+        Volume volume = new Volume(
+                "v",
+                1L << 30,
+                Volume.FileSystem.EXT4,
+                Volume.Mode.SYNCHRONOUS,
+                Volume.LinkLoss.SOLO,
+                10809,
+                Map.of("a", backing));
         VolumeKind kind = volume.kind();
         assertThat(kind.getClass().getSimpleName()).isEqualTo(name);
         assertThat(kind.hasReplica()).isEqualTo(replica);

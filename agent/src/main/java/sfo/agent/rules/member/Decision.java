@@ -10,4 +10,4 @@ import sfo.protocol.events.GroupEvent;
  * @param events to be stored atomically
  * @param acts effects to perform after the events are stored
  */
-public record Decision(Memory memory, List<GroupEvent> events, List<Act> acts) {}
+public record Decision(Memory memory, List<GroupEvent> events, List<MemberEffect> acts) {}

@@ -4,7 +4,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import sfo.agent.rules.SagaState;
+import sfo.agent.rules.saga.SagaState;
 import sfo.protocol.events.SagaEvent;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
@@ -23,43 +23,44 @@ public sealed interface Input {
     /** Each second. */
     record Tick() implements Input {}
 
-    record Wanted(String wish, Wish what) implements Input {}
+    record Wanted(String wish, OperatorRequest what) implements Input {}
 
     /** Whether a volume is to be mirrored. */
     record MirrorWanted(String wish, Volume volume, boolean wanted) implements Input {}
 
-    /** The answer to {@link Act.Assess}; without an assessment it says why there is none. */
-    record Assessed(String wish, Wish what, Optional<Assessment> assessment, String error) implements Input {}
+    /** The answer to {@link MemberEffect.Assess}; without an assessment it says why there is none. */
+    record Assessed(String wish, OperatorRequest what, Optional<Assessment> assessment, String error)
+            implements Input {}
 
     /**
-     * The answer to {@link Act.Fence}.
+     * The answer to {@link MemberEffect.Fence}.
      *
      * @param off whether its device said that it is off when it was asked
      * @param detail what was said, or went wrong
      */
     record Fenced(String wish, String appliance, boolean off, String detail) implements Input {}
 
-    /** The answer to {@link Act.AskClaims}: of those who answered. */
+    /** The answer to {@link MemberEffect.AskClaims}: of those who answered. */
     record Claims(String wish, Map<String, GroupClaim> said) implements Input {}
 
-    /** The answer to {@link Act.AskSaga}. */
-    record SagaIs(String wish, Wish what, String saga, SagaState state) implements Input {}
+    /** The answer to {@link MemberEffect.AskSaga}. */
+    record SagaIs(String wish, OperatorRequest what, String saga, SagaState state) implements Input {}
 
-    /** The answer to {@link Act.OpenTargets}; {@code error} is empty if all are open. */
+    /** The answer to {@link MemberEffect.OpenTargets}; {@code error} is empty if all are open. */
     record TargetsOpened(Claim offer, List<Target> targets, String error) implements Input {}
 
-    /** The answer to {@link Act.Prove}. */
+    /** The answer to {@link MemberEffect.Prove}. */
     record Proved(Claim permit, boolean dead) implements Input {}
 
-    /** After {@link Act.ExpectWord}. */
+    /** After {@link MemberEffect.ExpectWord}. */
     record NoWord(String appliance) implements Input {}
 
-    /** The answer to {@link Act.LookAt}. */
+    /** The answer to {@link MemberEffect.LookAt}. */
     record LookedAt(String appliance, boolean dead, Instant at) implements Input {}
 
     record Mirrors(List<MirrorState> states) implements Input {}
 
-    /** The answer to {@link Act.LookWhoIsConnected}. */
+    /** The answer to {@link MemberEffect.LookWhoIsConnected}. */
     record Connected(List<String> connections) implements Input {}
 
     /** Everything is released; the permit may be stored already, before a restart. */

@@ -1,19 +1,19 @@
 package sfo.agent.rules.member;
-import sfo.agent.rules.SagaOrder;
 
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import sfo.agent.rules.GroupRules;
-import sfo.agent.rules.GroupRules.Standing;
-import sfo.agent.rules.GroupState;
-import sfo.agent.rules.SagaInput;
-import sfo.agent.rules.SagaState;
-import sfo.agent.rules.SagaViews;
-import sfo.agent.rules.Sign;
-import sfo.agent.rules.UndoRules;
+import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.group.GroupRules.Standing;
+import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.member.Operation.Stage;
+import sfo.agent.rules.readiness.PeerResponse;
+import sfo.agent.rules.readiness.UndoRules;
+import sfo.agent.rules.saga.SagaInput;
+import sfo.agent.rules.saga.SagaRequest;
+import sfo.agent.rules.saga.SagaState;
+import sfo.agent.rules.saga.SagaViews;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.events.GroupEvent;
@@ -40,55 +40,55 @@ public final class MemberRules {
      * @param memory of the decision before, or {@link Memory#fresh}
      */
     public static Decision on(Member me, GroupState state, Memory memory, Moment now, Input input) {
-        Turn t = new Turn(me, state, memory, now);
+        DecisionContext t = new DecisionContext(me, state, memory, now);
         if (input instanceof Input.Heard in) {
-            Hearing.heard(t, in.message());
+            PeerMessageRules.heard(t, in.message());
         } else if (input instanceof Input.Tick) {
             tick(t);
         } else if (input instanceof Input.Wanted in) {
             wanted(t, in.wish(), in.what());
         } else if (input instanceof Input.MirrorWanted in) {
-            Mirroring.wanted(t, in);
+            MirrorSwitch.wanted(t, in);
         } else if (input instanceof Input.Assessed in) {
-            FailingOver.assessed(t, in);
+            FailoverFlow.assessed(t, in);
         } else if (input instanceof Input.Fenced in) {
-            Fencing.fenced(t, in);
+            FencingFlow.fenced(t, in);
         } else if (input instanceof Input.Claims in) {
-            Resuming.claims(t, in.wish(), in.said());
+            ResumeFlow.claims(t, in.wish(), in.said());
         } else if (input instanceof Input.SagaIs in) {
             sagaIs(t, in);
         } else if (input instanceof Input.TargetsOpened in) {
-            HandingOver.targetsOpened(t, in);
+            HandOverFlow.targetsOpened(t, in);
         } else if (input instanceof Input.Proved in) {
-            HandingOver.proved(t, in);
+            HandOverFlow.proved(t, in);
         } else if (input instanceof Input.Mirrors in) {
-            Hearing.mirrors(t, in.states());
+            PeerMessageRules.mirrors(t, in.states());
             waiting(t);
         } else if (input instanceof Input.Hello in) {
-            Hearing.hello(t, in.from(), in.claim());
+            PeerMessageRules.hello(t, in.from(), in.claim());
         } else if (input instanceof Input.NoWord in) {
-            Hearing.lookAt(t, in.appliance());
+            PeerMessageRules.lookAt(t, in.appliance());
         } else if (input instanceof Input.LookedAt in) {
-            Hearing.lookedAt(t, in);
+            PeerMessageRules.lookedAt(t, in);
         } else if (input instanceof Input.Connected in) {
             // the last look before it goes is told even then
             if (t.state().openOperation().isEmpty()) {
                 t.clients.put(me.self(), in.connections());
             }
         } else if (input instanceof Input.SagaWantsHandOver in) {
-            HandingOver.begin(t, in);
+            HandOverFlow.begin(t, in);
         } else if (input instanceof Input.PermitStored in) {
-            HandingOver.permitStored(t, in.permit());
+            HandOverFlow.permitStored(t, in.permit());
         } else if (input instanceof Input.SagaAdjusted in) {
-            Defining.adjusted(t, in);
+            DefinitionChange.adjusted(t, in);
         } else if (input instanceof Input.ServerEnded) {
-            Serving.serverEnded(t);
+            ServiceMonitor.serverEnded(t);
         } else if (input instanceof Input.SagaLooked in) {
-            Serving.looked(t, in);
+            ServiceMonitor.looked(t, in);
         } else if (input instanceof Input.SagaEnded in) {
-            Resuming.sagaEnded(t, in.saga(), in.state());
+            ResumeFlow.sagaEnded(t, in.saga(), in.state());
         } else if (input instanceof Input.SagaNeverOpened in) {
-            Resuming.neverOpened(t, in.saga());
+            ResumeFlow.neverOpened(t, in.saga());
         } else if (input instanceof Input.JournalRead) {
             journalRead(t);
         } else if (input instanceof Input.Stopped) {
@@ -110,16 +110,16 @@ public final class MemberRules {
      * For whoever would have been answered by a decision that could not be stored, or by whom that would have told, once the
      * journal is read again.
      */
-    public static List<Act> unsaid(Member me, Decision lost) {
+    public static List<MemberEffect> unsaid(Member me, Decision lost) {
         Answer unknown = Answer.of(
                 ExitCode.NEEDS_ATTENTION,
                 "the journal could not be written; to check the result of the operation, run: sfo status "
                         + me.group());
         return lost.acts().stream()
-                .flatMap(act -> act instanceof Act.Reply a
+                .flatMap(act -> act instanceof MemberEffect.Reply a
                         ? Stream.of(a.wish())
-                        : act instanceof Act.KeepMirror a ? Stream.of(a.wish()) : Stream.empty())
-                .<Act>map(wish -> new Act.Reply(wish, unknown))
+                        : act instanceof MemberEffect.KeepMirror a ? Stream.of(a.wish()) : Stream.empty())
+                .<MemberEffect>map(wish -> new MemberEffect.Reply(wish, unknown))
                 .toList();
     }
 
@@ -152,26 +152,26 @@ public final class MemberRules {
                     + "; the agent retries at increasing intervals; to retry now, run: sfo resume " + me.group();
         }
         boolean holds = GroupRules.standing(state, me.self(), me.boot()) == Standing.HOLDS;
-        if (Leasing.isPaused(holds, memory, state.definition(), nanos)) {
+        if (LeaseRenewal.isPaused(holds, memory, state.definition(), nanos)) {
             return "paused: the lease has expired, and the failover interfaces pass no traffic until a majority of voters renews it; to check the voters, run: sfo members";
         }
         return unconfirmed
                 ? "for another member to confirm that " + me.self()
                         + " is still the active appliance; if all other members are down, run: sfo resume " + me.group()
-                : HandingOver.waiting(memory.handOver(), me.group());
+                : HandOverFlow.waiting(memory.handOver(), me.group());
     }
 
-    private static void wanted(Turn t, String wish, Wish what) {
-        if (!t.exists() && !(what instanceof Wish.Create) && !(what instanceof Wish.Restore)) {
+    private static void wanted(DecisionContext t, String wish, OperatorRequest what) {
+        if (!t.exists() && !(what instanceof OperatorRequest.Create) && !(what instanceof OperatorRequest.Restore)) {
             t.reply(wish, Answer.of(ExitCode.USAGE, "group \"" + t.me.group() + "\" does not exist on " + t.me.self()));
-        } else if (t.exists() && !t.mayServe() && !(what instanceof Wish.Resolve)) {
+        } else if (t.exists() && !t.mayServe() && !(what instanceof OperatorRequest.Resolve)) {
             t.reply(wish, onlyVotes(t, what.word()));
-        } else if (what instanceof Wish.Check c) {
-            FailingOver.check(t, wish, c);
-        } else if (what instanceof Wish.ShowPlan p) {
-            FailingOver.showPlan(t, wish, p);
-        } else if (what instanceof Wish.Resolve r) {
-            Resuming.resolve(t, wish, r);
+        } else if (what instanceof OperatorRequest.Check c) {
+            FailoverFlow.check(t, wish, c);
+        } else if (what instanceof OperatorRequest.ShowPlan p) {
+            FailoverFlow.showPlan(t, wish, p);
+        } else if (what instanceof OperatorRequest.Resolve r) {
+            ResumeFlow.resolve(t, wish, r);
         } else if (t.operation.isPresent() || t.state().openOperation().isPresent()) {
             String under = t.operation
                     .map(o -> o.what().word())
@@ -192,65 +192,67 @@ public final class MemberRules {
                         + group);
     }
 
-    private static void begin(Turn t, String wish, Wish what) {
-        if (what instanceof Wish.Create c) {
-            Defining.create(t, c);
-        } else if (what instanceof Wish.Destroy d) {
-            Defining.destroy(t, d);
-        } else if (what instanceof Wish.Change c) {
-            Defining.change(t, c);
-        } else if (what instanceof Wish.Failover f) {
-            FailingOver.begin(t, wish, f);
-        } else if (what instanceof Wish.Undo u) {
-            Undoing.begin(t, wish, u);
-        } else if (what instanceof Wish.Resume r) {
-            Resuming.begin(t, wish, r);
-        } else if (what instanceof Wish.Restore r) {
-            Resuming.restore(t, r);
+    private static void begin(DecisionContext t, String wish, OperatorRequest what) {
+        if (what instanceof OperatorRequest.Create c) {
+            DefinitionChange.create(t, c);
+        } else if (what instanceof OperatorRequest.Destroy d) {
+            DefinitionChange.destroy(t, d);
+        } else if (what instanceof OperatorRequest.Change c) {
+            DefinitionChange.change(t, c);
+        } else if (what instanceof OperatorRequest.Failover f) {
+            FailoverFlow.begin(t, wish, f);
+        } else if (what instanceof OperatorRequest.Undo u) {
+            UndoFlow.begin(t, wish, u);
+        } else if (what instanceof OperatorRequest.Resume r) {
+            ResumeFlow.begin(t, wish, r);
+        } else if (what instanceof OperatorRequest.Restore r) {
+            ResumeFlow.restore(t, r);
         }
     }
 
-    private static void sagaIs(Turn t, Input.SagaIs in) {
-        if (in.what() instanceof Wish.Resolve r) {
-            Resuming.close(t, in.wish(), r, in.saga(), in.state());
+    private static void sagaIs(DecisionContext t, Input.SagaIs in) {
+        if (in.what() instanceof OperatorRequest.Resolve r) {
+            ResumeFlow.close(t, in.wish(), r, in.saga(), in.state());
         } else {
-            t.reply(in.wish(), FailingOver.planned(UndoRules.reversed(in.state().plan()), Optional.empty()));
+            t.reply(
+                    in.wish(),
+                    FailoverFlow.planned(UndoRules.reversed(in.state().plan()), Optional.empty()));
         }
     }
 
-    private static void tick(Turn t) {
-        Hearing.tick(t);
-        HandingOver.tick(t);
-        FailingOver.proposeAgain(t);
-        Serving.tick(t);
-        Mirroring.end(t);
+    private static void tick(DecisionContext t) {
+        PeerMessageRules.tick(t);
+        HandOverFlow.tick(t);
+        FailoverFlow.proposeAgain(t);
+        ServiceMonitor.tick(t);
+        MirrorSwitch.end(t);
         waiting(t);
     }
 
     /** Whatever the operation under way waits for may have come, or be late. */
-    private static void waiting(Turn t) {
+    private static void waiting(DecisionContext t) {
         t.operation.ifPresent(o -> {
             if (o.stage() instanceof Stage.Collecting s) {
-                Defining.collecting(t, s);
+                DefinitionChange.collecting(t, s);
             } else if (o.stage() instanceof Stage.Confirming s) {
-                Resuming.confirming(t, s);
-            } else if (o.stage() instanceof Stage.Outwaiting s && o.what() instanceof Wish.Failover f) {
-                FailingOver.outwaiting(t, f, s);
+                ResumeFlow.confirming(t, s);
+            } else if (o.stage() instanceof Stage.Outwaiting s && o.what() instanceof OperatorRequest.Failover f) {
+                FailoverFlow.outwaiting(t, f, s);
             } else if (o.stage() instanceof Stage.Voting s) {
-                FailingOver.voting(t, s);
+                FailoverFlow.voting(t, s);
             } else if (o.stage() instanceof Stage.Settling) {
-                ChangingTerms.settling(t);
-            } else if (o.stage() instanceof Stage.Mirroring s && o.what() instanceof Wish.Undo u) {
-                Undoing.mirroring(t, s, u);
+                QuorumChange.settling(t);
+            } else if (o.stage() instanceof Stage.Mirroring s && o.what() instanceof OperatorRequest.Undo u) {
+                UndoFlow.mirroring(t, s, u);
             }
         });
     }
 
-    static boolean isLate(Turn t) {
+    static boolean isLate(DecisionContext t) {
         return t.isPast(t.operation.orElseThrow().began() + MEMBERS_ANSWER.toNanos());
     }
 
-    static Answer wrongAppliance(Turn t, String what) {
+    static Answer wrongAppliance(DecisionContext t, String what) {
         String holder = t.state().claim().appliance();
         String where = holder.isEmpty() ? "the active appliance" : holder;
         return Answer.refused(
@@ -265,7 +267,7 @@ public final class MemberRules {
                         "run the command on " + where)));
     }
 
-    static Answer onlyVotes(Turn t, String what) {
+    static Answer onlyVotes(DecisionContext t, String what) {
         String where = String.join(" or ", t.definition().members());
         return Answer.refused(
                 what + " refused: " + t.me.self() + " is a witness of group " + t.me.group()
@@ -277,7 +279,7 @@ public final class MemberRules {
                         "run the command on " + where)));
     }
 
-    private static void journalRead(Turn t) {
+    private static void journalRead(DecisionContext t) {
         t.operation
                 .filter(o -> o.saga().isEmpty() || !o.saga().equals(t.state().openOperation()))
                 .ifPresent(o -> t.finish(
@@ -292,44 +294,45 @@ public final class MemberRules {
         // before this agent, whatever the clock says now
         t.state()
                 .lastSigns()
-                .forEach((from, at) -> t.lastSigns.put(from, new Sign(at, t.now.nanos() - SILENT.toNanos())));
-        t.act(new Act.TellStanding());
-        t.state().servingSaga().ifPresent(saga -> t.saga(saga, new SagaOrder.Wake()));
+                .forEach((from, at) -> t.lastSigns.put(from, new PeerResponse(at, t.now.nanos() - SILENT.toNanos())));
+        t.act(new MemberEffect.TellStanding());
+        t.state().servingSaga().ifPresent(saga -> t.saga(saga, new SagaRequest.Wake()));
         t.state().openOperation().ifPresent(saga -> t.saga(saga, new SagaInput.Report()));
         t.me.repaired()
                 .filter(at -> !t.state().abstained().equals(Optional.of(at)))
                 .ifPresent(at -> t.abstain("this appliance's journal was repaired", at));
-        Hearing.beats(t).forEach(t::act);
+        PeerMessageRules.beats(t).forEach(t::act);
         if (!t.named() && !t.state().claim().isNone()) {
             // it was confirmed from here a moment ago, as far as anybody knows
             t.holdersHeard.put(t.state().claim().appliance(), t.now.nanos());
         }
         // one that dies before its first heartbeat comes would be looked at too late
-        Hearing.expectWord(t, t.state().claim().appliance());
+        PeerMessageRules.expectWord(t, t.state().claim().appliance());
     }
 
     /** The operator is answered, and what comes next is begun. */
-    static void sagaEnded(Turn t, String id, SagaState saga) {
+    static void sagaEnded(DecisionContext t, String id, SagaState saga) {
         Optional<SagaEvent.HandOverEnded> notHandedOver = saga.handOver().filter(h -> !h.opened());
         if (notHandedOver.isPresent()) {
-            Resuming.afterUndo(t, saga, notHandedOver.get().why());
+            ResumeFlow.afterUndo(t, saga, notHandedOver.get().why());
             return;
         }
-        if (Serving.takenDown(t, id)) {
+        if (ServiceMonitor.takenDown(t, id)) {
             return;
         }
         boolean done = saga.ended().orElseThrow().outcome() == Outcome.DONE;
         SagaEvent.Kind kind = saga.opened().orElseThrow().kind();
         if (kind == SagaEvent.Kind.RESUME && saga.undo().isEmpty()) {
-            Resuming.ended(t, done, saga.why());
+            ResumeFlow.ended(t, done, saga.why());
         }
         t.operation.filter(o -> o.is(id)).ifPresent(o -> {
-            if (o.what() instanceof Wish.Destroy) {
+            if (o.what() instanceof OperatorRequest.Destroy) {
                 t.store(n -> new GroupEvent.Destroyed(n, t.now.wall()));
-                t.finish(Defining.destroyed(t));
+                t.finish(DefinitionChange.destroyed(t));
                 return;
             }
-            boolean back = o.what() instanceof Wish.Undo && saga.undo().isEmpty();
+            boolean back =
+                    o.what() instanceof OperatorRequest.Undo && saga.undo().isEmpty();
             t.finish(SagaViews.answer(saga, back, t.millisSince(o.began())));
         });
     }

@@ -3,7 +3,7 @@ package sfo.agent.rules.member;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import sfo.agent.rules.Sign;
+import sfo.agent.rules.readiness.PeerResponse;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.peer.GroupMessage.Beat;
 
@@ -35,8 +35,8 @@ import sfo.protocol.peer.GroupMessage.Beat;
 public record Memory(
         Map<String, Beat> beats,
         Map<String, String> marks,
-        Map<String, Sign> lastSigns,
-        Map<String, Sign> told,
+        Map<String, PeerResponse> lastSigns,
+        Map<String, PeerResponse> told,
         Map<String, List<String>> clients,
         Map<String, List<MirrorState>> said,
         List<MirrorState> mirrors,
@@ -50,7 +50,7 @@ public record Memory(
         long passUntil,
         long lookAfter,
         List<String> broken,
-        List<Mirroring.Ending> ending,
+        List<MirrorSwitch.Ending> ending,
         long termsSince) {
     /** Of an agent that has just started. */
     public static Memory fresh(long nanos) {
@@ -70,7 +70,7 @@ public record Memory(
                 nanos,
                 Map.of("", nanos),
                 nanos,
-                nanos + Serving.BROKEN.toNanos(),
+                nanos + ServiceMonitor.BROKEN.toNanos(),
                 List.of(),
                 List.of(),
                 nanos);

@@ -2,7 +2,7 @@ package sfo.agent.rules.member;
 
 import java.time.Instant;
 import java.util.Map;
-import sfo.agent.rules.Sign;
+import sfo.agent.rules.readiness.PeerResponse;
 
 /**
  * The time and circumstances of an input.
@@ -13,8 +13,8 @@ import sfo.agent.rules.Sign;
  * @param seen by appliance, when it last responded on a channel other than the groups' heartbeats
  * @param storable whether events can be written to disk; if not, optional events are skipped
  */
-public record Moment(Instant wall, long nanos, String id, Map<String, Sign> seen, boolean storable) {
-    public Moment(Instant wall, long nanos, String id, Map<String, Sign> seen) {
+public record Moment(Instant wall, long nanos, String id, Map<String, PeerResponse> seen, boolean storable) {
+    public Moment(Instant wall, long nanos, String id, Map<String, PeerResponse> seen) {
         this(wall, nanos, id, seen, true);
     }
 }

@@ -2,8 +2,8 @@ package sfo.agent.rules.member;
 
 import java.util.HashSet;
 import java.util.Set;
-import sfo.agent.rules.GroupRules;
-import sfo.agent.rules.GroupRules.Standing;
+import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.protocol.control.Answer;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.GroupDefinition;
@@ -19,14 +19,14 @@ final class OfflineChange {
     private OfflineChange() {}
 
     /** Possible on the appliance that is waiting to serve, or on a standby that has proved that appliance dead. */
-    static boolean isPossible(Turn t) {
+    static boolean isPossible(DecisionContext t) {
         boolean idle = t.standing() == Standing.UNCONFIRMED
                 || (t.standsBy()
-                        && FailingOver.death(t, t.state().claim().appliance()).isPresent());
+                        && FailoverFlow.death(t, t.state().claim().appliance()).isPresent());
         // With a majority on this version, no change of the voters can be overwritten.
         Set<String> agreeing = new HashSet<>(Set.of(t.me.self()));
         t.beats.values().stream()
-                .filter(beat -> Hearing.mayVote(t, beat.from())
+                .filter(beat -> PeerMessageRules.mayVote(t, beat.from())
                         && beat.definitionVersion() == t.state().version())
                 .forEach(beat -> agreeing.add(beat.from()));
         return idle
@@ -35,7 +35,7 @@ final class OfflineChange {
                 && GroupRules.suffice(t.definition(), agreeing);
     }
 
-    static void make(Turn t, GroupDefinition changed) {
+    static void make(DecisionContext t, GroupDefinition changed) {
         long generation = t.state().claim().generation();
         GroupDefinition next = changed.under(generation);
         GroupDefinition numbered = t.named()

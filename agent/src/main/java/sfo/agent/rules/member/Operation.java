@@ -20,8 +20,9 @@ import sfo.protocol.plan.Plan;
  * @param saga the saga that carries out the request, once it is known
  */
 public record Operation(
-        String wish, Wish what, long began, Instant beganAt, long asks, Optional<String> saga, Stage stage) {
-    public Operation(String wish, Wish what, long began, Instant beganAt, Optional<String> saga, Stage stage) {
+        String wish, OperatorRequest what, long began, Instant beganAt, long asks, Optional<String> saga, Stage stage) {
+    public Operation(
+            String wish, OperatorRequest what, long began, Instant beganAt, Optional<String> saga, Stage stage) {
         this(wish, what, began, beganAt, began, saga, stage);
     }
 

@@ -1,5 +1,4 @@
 package sfo.agent.rules.member;
-import sfo.agent.rules.SagaOrder;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static sfo.agent.rules.Sample.claim;
@@ -17,13 +16,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import sfo.agent.rules.GroupRules;
-import sfo.agent.rules.GroupRules.Standing;
-import sfo.agent.rules.GroupViews;
-import sfo.agent.rules.LeaseRules;
-import sfo.agent.rules.SagaState;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.Says;
+import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.group.GroupRules.Standing;
+import sfo.agent.rules.group.GroupViews;
+import sfo.agent.rules.group.LeaseRules;
+import sfo.agent.rules.saga.SagaRequest;
+import sfo.agent.rules.saga.SagaState;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.events.GroupEvent;
@@ -61,7 +61,7 @@ class ClaimsTest {
 
         /** What a member's last decision sent is on its way. */
         void post(OneMember member) {
-            for (Act.Send send : member.acts(Act.Send.class)) {
+            for (MemberEffect.Send send : member.acts(MemberEffect.Send.class)) {
                 letters.add(new Letter(member.me.self(), send.to(), send.message()));
             }
         }
@@ -91,7 +91,7 @@ class ClaimsTest {
 
     private static boolean opens(OneMember member, Kind kind) {
         return member.orders().stream()
-                .anyMatch(order -> order.order() instanceof SagaOrder.Open open && open.kind() == kind);
+                .anyMatch(order -> order.order() instanceof SagaRequest.Open open && open.kind() == kind);
     }
 
     // --- ties
@@ -119,7 +119,7 @@ class ClaimsTest {
                 .as("it is stored once")
                 .isEqualTo(stored);
 
-        wire.post(b.wants(new Wish.Resolve(OneMember.ROOT)));
+        wire.post(b.wants(new OperatorRequest.Resolve(OneMember.ROOT)));
         assertThat(b.answer()).satisfies(Says.answer(ExitCode.DONE, "b now holds"));
         assertThat(b.state.claim().generation()).isEqualTo(3);
         assertThat(b.state.claim().appliance()).isEqualTo("b");
@@ -369,7 +369,9 @@ class ClaimsTest {
             survivors.second();
         }
         survivors.post(e.wants(OneMember.failover()));
-        assertThat(e.acts(Act.Assess.class)).extracting(Act.Assess::from).containsExactly("b");
+        assertThat(e.acts(MemberEffect.Assess.class))
+                .extracting(MemberEffect.Assess::from)
+                .containsExactly("b");
         survivors.post(e.proved(OneMember.failover(), "b"));
         survivors.deliver();
         assertThat(e.state.claim().generation()).isEqualTo(3);
@@ -384,7 +386,7 @@ class ClaimsTest {
             c.hears(new GroupMessage.Propose("e", "files", late));
             assertThat(c.events()).isEmpty();
             assertThat(c.sent())
-                    .containsExactly(new Act.Send("e", new GroupMessage.Acknowledge("c", "files", late, B2)));
+                    .containsExactly(new MemberEffect.Send("e", new GroupMessage.Acknowledge("c", "files", late, B2)));
         }
     }
 
@@ -395,9 +397,9 @@ class ClaimsTest {
         c.at(1_000).hears(Sample.serving("a", A1));
         GroupMessage.Propose propose = new GroupMessage.Propose("b", "files", B2);
         assertThat(c.at(3_900).hears(propose).sent())
-                .containsExactly(new Act.Send("b", new GroupMessage.Acknowledge("c", "files", B2, A1)));
+                .containsExactly(new MemberEffect.Send("b", new GroupMessage.Acknowledge("c", "files", B2, A1)));
         assertThat(c.at(4_000).hears(propose).sent())
-                .containsExactly(new Act.Send("b", new GroupMessage.Acknowledge("c", "files", B2, B2)));
+                .containsExactly(new MemberEffect.Send("b", new GroupMessage.Acknowledge("c", "files", B2, B2)));
     }
 
     @Test
@@ -478,7 +480,7 @@ class ClaimsTest {
         b.hears(new GroupMessage.Definition("a", "files", without, claim(4, "c")));
         assertThat(b.state.claim()).isEqualTo(A1);
         assertThat(b.sent())
-                .containsExactly(new Act.Send(
+                .containsExactly(new MemberEffect.Send(
                         "a",
                         new GroupMessage.DefinitionKept(
                                 "b", "files", 9, Optional.of("b is not a member of the group"))));
@@ -581,7 +583,7 @@ class ClaimsTest {
 
         private void happened(OneMember member) {
             String name = member.me.self();
-            member.acts(Act.Assess.class).forEach(act -> asked.put(name, act.from()));
+            member.acts(MemberEffect.Assess.class).forEach(act -> asked.put(name, act.from()));
             member.answered().ifPresent(answer -> answers.put(name, answer));
             if (opens(member, Kind.FAILOVER)
                     && member.opened().order().plan().from().equals("a")) {
@@ -620,7 +622,7 @@ class ClaimsTest {
     @Test
     void anOverrideClaimsWithoutVotesAndIsJournaledWithItsReason() {
         OneMember b = OneMember.of("b", Sample.members("a", "b", "c"), A1);
-        Wish.Failover wish = OneMember.failover(Optional.of("c is at the workshop"));
+        OperatorRequest.Failover wish = OneMember.failover(Optional.of("c is at the workshop"));
         b.wants(wish)
                 .proved(
                         wish,
@@ -642,7 +644,7 @@ class ClaimsTest {
     @Test
     void anOverrideIsShownUntilAnOperatorAcknowledgesIt() {
         OneMember b = OneMember.of("b", Sample.group(), A1);
-        Wish.Failover wish = OneMember.failover(Optional.of("its plug is in my hand"));
+        OperatorRequest.Failover wish = OneMember.failover(Optional.of("its plug is in my hand"));
         b.wants(wish).proved(wish, "a");
         assertThat(b.events()).contains(new GroupEvent.Overridden(4, "its plug is in my hand", Sample.NOON));
         b.ended("files-2", Kind.FAILOVER, "a", Outcome.DONE, "");
@@ -651,12 +653,13 @@ class ClaimsTest {
         assertThat(shown(b)).anySatisfy(shown);
         assertThat(shown(b.booted("next"))).as("whatever happens").satisfiesExactly(shown);
 
-        b.wants(new Wish.Resolve(OneMember.ROOT));
+        b.wants(new OperatorRequest.Resolve(OneMember.ROOT));
         assertThat(b.answer()).isEqualTo(Answer.done("the override of group files is acknowledged"));
         assertThat(b.events())
                 .containsExactly(new GroupEvent.OverrideSeen(b.state.ordinal(), "resolved by root", Sample.NOON));
         assertThat(shown(b)).isEmpty();
-        assertThat(b.wants(new Wish.Resolve(OneMember.ROOT)).answer().exit()).isEqualTo(ExitCode.REFUSED);
+        assertThat(b.wants(new OperatorRequest.Resolve(OneMember.ROOT)).answer().exit())
+                .isEqualTo(ExitCode.REFUSED);
         OneMember without = OneMember.of("b", Sample.group(), A1)
                 .wants(OneMember.failover())
                 .proved(OneMember.failover(), "a");

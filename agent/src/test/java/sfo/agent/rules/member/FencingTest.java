@@ -10,9 +10,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import sfo.agent.rules.FenceRules;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.Says;
+import sfo.agent.rules.readiness.FenceRules;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views.DossierView;
@@ -40,9 +40,9 @@ class FencingTest {
         return OneMember.of("b", group, A1).fences("a", AGENT).at(10_000);
     }
 
-    private static Wish.Failover wish(String... words) {
+    private static OperatorRequest.Failover wish(String... words) {
         List<String> all = List.of(words);
-        return new Wish.Failover(
+        return new OperatorRequest.Failover(
                 new Requests.Failover(
                         "files",
                         Optional.empty(),
@@ -64,7 +64,7 @@ class FencingTest {
     }
 
     private static void assertAsksToSwitchOff(OneMember b) {
-        assertThat(b.acts(Act.Fence.class)).containsExactly(new Act.Fence("w", "a"));
+        assertThat(b.acts(MemberEffect.Fence.class)).containsExactly(new MemberEffect.Fence("w", "a"));
         assertThat(b.answered()).isEmpty();
         assertThat(b.state.claim()).as("nothing is claimed before").isEqualTo(A1);
     }
@@ -78,12 +78,12 @@ class FencingTest {
         assertAsksToSwitchOff(b);
 
         b.at(40_000).on(new Input.Fenced("w", "a", true, "Status: OFF"));
-        assertThat(b.acts(Act.Assess.class))
-                .containsExactly(new Act.Assess(
+        assertThat(b.acts(MemberEffect.Assess.class))
+                .containsExactly(new MemberEffect.Assess(
                         "w", wish(), GROUP, "a", List.of(), Optional.empty(), false, true, List.of(OFF)));
         assertThat(b.orders()).as("now it is looked ahead").hasSize(1);
         b.proved(wish(), foundOff(GROUP));
-        assertThat(b.acts(Act.Fence.class)).isEmpty();
+        assertThat(b.acts(MemberEffect.Fence.class)).isEmpty();
         assertThat(b.opened().order().dossier()).contains(new DossierView("a", "DEAD", List.of(OFF)));
         assertThat(b.state.claim().appliance()).isEqualTo("b");
     }
@@ -92,7 +92,7 @@ class FencingTest {
     void aSignOfLifeRefusesAndNobodyIsSwitchedOff() {
         OneMember b = b(GROUP).wants(wish());
         b.proved(wish(), found(GROUP, ALIVE));
-        assertThat(b.acts(Act.Fence.class)).isEmpty();
+        assertThat(b.acts(MemberEffect.Fence.class)).isEmpty();
         assertThat(b.answer().reasons())
                 .satisfiesExactly(
                         Says.reason("PEER-ALIVE", Weight.BLOCKS, "hello: answers", "sfo failover files --fence"));
@@ -138,7 +138,7 @@ class FencingTest {
     void whatElseSpeaksAgainstAFailoverIsFoundBeforeAnybodyIsSwitchedOff() {
         OneMember b = b(GROUP).wants(wish("fence"));
         b.proved(wish("fence"), found(GROUP, ALIVE, NO_NIC));
-        assertThat(b.acts(Act.Fence.class)).isEmpty();
+        assertThat(b.acts(MemberEffect.Fence.class)).isEmpty();
         assertThat(b.answer().reasons()).containsExactly(NO_NIC);
         assertThat(b.answer().text()).endsWith("No changes were made.");
     }
@@ -157,8 +157,8 @@ class FencingTest {
         overridden.proved(wish("override"), found(GROUP));
         assertAsksToSwitchOff(overridden);
         overridden.on(new Input.Fenced("w", "a", false, "no route to host"));
-        assertThat(overridden.acts(Act.Assess.class))
-                .extracting(Act.Assess::evidence)
+        assertThat(overridden.acts(MemberEffect.Assess.class))
+                .extracting(MemberEffect.Assess::evidence)
                 .containsExactly(List.of(FenceRules.evidence(AGENT, false, "no route to host")));
         overridden.proved(wish("override"), found(GROUP, UNPROVED));
         assertThat(overridden.state.claim().appliance()).isEqualTo("b");
@@ -167,14 +167,14 @@ class FencingTest {
 
     @Test
     void aPlanACheckAndADryRunSwitchNobodyOffAndSayThatItWouldBe() {
-        OneMember b = b(GROUP).wants(new Wish.ShowPlan(false));
-        assertThat(b.acts(Act.Fence.class)).isEmpty();
+        OneMember b = b(GROUP).wants(new OperatorRequest.ShowPlan(false));
+        assertThat(b.acts(MemberEffect.Fence.class)).isEmpty();
         assertThat(((PlanView) b.answer().body().orElseThrow()).fence()).contains(AGENT);
         b.wants(wish("dry-run", "fence")).proved(wish("dry-run", "fence"), found(GROUP, ALIVE));
-        assertThat(b.acts(Act.Fence.class)).isEmpty();
+        assertThat(b.acts(MemberEffect.Fence.class)).isEmpty();
         assertThat(((PlanView) b.answer().body().orElseThrow()).fence()).contains(AGENT);
-        b.wants(new Wish.Check());
-        assertThat(b.acts()).hasSize(1).first().isInstanceOf(Act.Assess.class);
+        b.wants(new OperatorRequest.Check());
+        assertThat(b.acts()).hasSize(1).first().isInstanceOf(MemberEffect.Assess.class);
     }
 
     @Test
@@ -182,7 +182,7 @@ class FencingTest {
         OneMember b = OneMember.of("b", GROUP, A1).fences("c", AGENT).wants(wish("fence"));
         assertThat(b.answer().reasons()).extracting(Reason::code).containsExactly("NO-FENCE");
         b.wants(wish()).proved(wish(), found(GROUP));
-        assertThat(b.acts(Act.Fence.class)).isEmpty();
+        assertThat(b.acts(MemberEffect.Fence.class)).isEmpty();
         assertThat(b.state.claim().appliance()).isEqualTo("b");
     }
 
@@ -211,7 +211,7 @@ class FencingTest {
         GroupDefinition three = Sample.members("a", "b", "c");
         OneMember b = b(three).wants(wish());
         b.proved(wish(), found(three));
-        assertThat(b.acts(Act.Fence.class)).isEmpty();
+        assertThat(b.acts(MemberEffect.Fence.class)).isEmpty();
         assertThat(b.noMajority()).contains("1 of 3", "2 are required");
 
         OneMember two = b(three);

@@ -1,5 +1,4 @@
 package sfo.agent.rules.member;
-import sfo.agent.rules.SagaOrder;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,10 +9,11 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import sfo.agent.rules.GroupState;
-import sfo.agent.rules.SagaInput;
-import sfo.agent.rules.SagaState;
 import sfo.agent.rules.Sample;
+import sfo.agent.rules.group.GroupState;
+import sfo.agent.rules.saga.SagaInput;
+import sfo.agent.rules.saga.SagaRequest;
+import sfo.agent.rules.saga.SagaState;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
@@ -57,8 +57,8 @@ class MemberRulesTest {
         return MemberRules.on(B, state, memory, at(millis), input);
     }
 
-    private static Wish failover() {
-        return new Wish.Failover(
+    private static OperatorRequest failover() {
+        return new OperatorRequest.Failover(
                 new Requests.Failover(
                         "files", Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), false, false),
                 new Requests.Operator(0, "root", ""));
@@ -66,8 +66,8 @@ class MemberRulesTest {
 
     private static Answer answer(Decision decision) {
         return decision.acts().stream()
-                .filter(Act.Reply.class::isInstance)
-                .map(act -> ((Act.Reply) act).answer())
+                .filter(MemberEffect.Reply.class::isInstance)
+                .map(act -> ((MemberEffect.Reply) act).answer())
                 .findFirst()
                 .orElseThrow();
     }
@@ -85,7 +85,7 @@ class MemberRulesTest {
     @Test
     void oneOperationAtATime() {
         Decision first = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Wanted("w1", failover()));
-        assertThat(first.acts()).anyMatch(act -> act instanceof Act.Assess a && a.prove());
+        assertThat(first.acts()).anyMatch(act -> act instanceof MemberEffect.Assess a && a.prove());
         Decision second = decide(heldBy(A1), first.memory(), 10, new Input.Wanted("w2", failover()));
         assertThat(answer(second).exit()).isEqualTo(ExitCode.BUSY);
         assertThat(second.memory().operation().orElseThrow().wish()).isEqualTo("w1");
@@ -134,11 +134,11 @@ class MemberRulesTest {
         MirrorState lost =
                 new MirrorState("files", "tank", Role.SECONDARY, A1, Sync.LOST, Optional.of(NOON), 0, "link", "");
         Decision decision = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Mirrors(List.of(lost)));
-        assertThat(decision.acts()).contains(new Act.LookAt(Sample.group(), "a"));
+        assertThat(decision.acts()).contains(new MemberEffect.LookAt(Sample.group(), "a"));
         assertThat(decide(heldBy(A1), decision.memory(), 10, new Input.Mirrors(List.of(lost)))
                         .acts())
                 .as("once")
-                .noneMatch(Act.LookAt.class::isInstance);
+                .noneMatch(MemberEffect.LookAt.class::isInstance);
     }
 
     @Test
@@ -154,7 +154,7 @@ class MemberRulesTest {
         assertThat(late.events()).isEmpty();
         assertThat(late.acts())
                 .as("its last word may have come late: it is looked at again")
-                .contains(new Act.ExpectWord("a", 1_300));
+                .contains(new MemberEffect.ExpectWord("a", 1_300));
     }
 
     @Test
@@ -179,26 +179,26 @@ class MemberRulesTest {
     @Test
     void aHolderThatMissesAHeartbeatIsLookedAtUntilItIsHeardOrDead() {
         Decision heard = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Heard(beat(A1)));
-        assertThat(heard.acts()).anyMatch(Act.ExpectWord.class::isInstance);
+        assertThat(heard.acts()).anyMatch(MemberEffect.ExpectWord.class::isInstance);
         Decision missed = decide(heldBy(A1), heard.memory(), 1_300, new Input.NoWord("a"));
-        assertThat(missed.acts()).containsExactly(new Act.LookAt(Sample.group(), "a"));
+        assertThat(missed.acts()).containsExactly(new MemberEffect.LookAt(Sample.group(), "a"));
         Instant began = NOON.plusMillis(1_300);
         Decision alive = decide(heldBy(A1), missed.memory(), 1_800, new Input.LookedAt("a", false, began));
-        assertThat(alive.acts()).hasSize(1).allMatch(Act.ExpectWord.class::isInstance);
+        assertThat(alive.acts()).hasSize(1).allMatch(MemberEffect.ExpectWord.class::isInstance);
         Decision dead = decide(heldBy(A1), missed.memory(), 1_800, new Input.LookedAt("a", true, began));
         assertThat(dead.events()).containsExactly(new GroupEvent.LookedAt(3, "a", true, began));
         assertThat(dead.acts())
                 .as("if it only hears nothing, it has not given itself away yet")
-                .contains(new Act.ExpectWord("a", 1_300));
+                .contains(new MemberEffect.ExpectWord("a", 1_300));
         Decision later =
                 decide(heldBy(A1), missed.memory(), 10_400, new Input.LookedAt("a", true, NOON.plusSeconds(10)));
-        assertThat(later.acts()).noneMatch(Act.ExpectWord.class::isInstance);
+        assertThat(later.acts()).noneMatch(MemberEffect.ExpectWord.class::isInstance);
     }
 
     @Test
     void aHolderIsExpectedToSpeakFromTheMomentThatItsClaimIsKnown() {
         Decision heard = decide(heldBy(Sample.claim(1, "b")), Memory.fresh(0), 0, new Input.Heard(beat(A2)));
-        assertThat(heard.acts()).contains(new Act.ExpectWord("a", 1_300));
+        assertThat(heard.acts()).contains(new MemberEffect.ExpectWord("a", 1_300));
     }
 
     @Test
@@ -206,7 +206,7 @@ class MemberRulesTest {
         Claim mine = Sample.claim(2, "b");
         GroupState serving = heldBy(mine).apply(new GroupEvent.Serving(3, "files-1", "boot", NOON));
         Requests.Undo request = new Requests.Undo("files", true, false);
-        Wish undo = new Wish.Undo(request, new Requests.Operator(0, "root", ""));
+        OperatorRequest undo = new OperatorRequest.Undo(request, new Requests.Operator(0, "root", ""));
         MirrorState alone = new MirrorState(
                 "files", "tank", Role.PRIMARY, mine, Sync.SOLO, Optional.of(NOON), 0, "", "never mirrored");
         Memory memory = decide(serving, Memory.fresh(0), 0, new Input.Mirrors(List.of(alone)))
@@ -222,13 +222,13 @@ class MemberRulesTest {
             assertThat(answers(tick)).as("after %d s", seconds).isEqualTo(seconds > 80 ? 1 : 0);
         }
         assertThat(answer(tick).text()).contains("resync to a", "for 21 s");
-        assertThat(tick.acts()).contains(new Act.AcceptLoss(false));
+        assertThat(tick.acts()).contains(new MemberEffect.AcceptLoss(false));
     }
 
     @Test
     void aHolderLooksAtWhatItServesAndSoonAgainWhenSomethingIsWrong() {
         GroupState serving = heldBy(MINE).apply(new GroupEvent.Serving(3, "files-2", "boot", NOON));
-        Act look = new Act.Saga("files-2", new SagaOrder.Look());
+        MemberEffect look = new MemberEffect.Saga("files-2", new SagaRequest.Look());
         Decision early = decide(serving, Memory.fresh(0), 4_900, new Input.Tick());
         assertThat(early.acts()).doesNotContain(look);
         Decision first = decide(serving, early.memory(), 5_100, new Input.Tick());
@@ -242,12 +242,12 @@ class MemberRulesTest {
 
         Decision broken = decide(
                 serving, first.memory(), 20_000, new Input.SagaLooked("files-2", List.of("1 NFS exports: gone")));
-        assertThat(broken.acts()).containsExactly(new Act.Warn("group files: 1 NFS exports: gone"));
+        assertThat(broken.acts()).containsExactly(new MemberEffect.Warn("group files: 1 NFS exports: gone"));
         assertThat(broken.memory().broken()).containsExactly("1 NFS exports: gone");
         Decision again = decide(serving, broken.memory(), 25_100, new Input.Tick());
         assertThat(again.acts()).contains(look);
         Decision well = decide(serving, again.memory(), 25_200, new Input.SagaLooked("files-2", List.of()));
-        assertThat(well.acts()).containsExactly(new Act.Warn("group files: all resources are online again"));
+        assertThat(well.acts()).containsExactly(new MemberEffect.Warn("group files: all resources are online again"));
         assertThat(decide(serving, well.memory(), 26_000, new Input.SagaLooked("files-1", List.of("old")))
                         .memory()
                         .broken())
@@ -266,7 +266,7 @@ class MemberRulesTest {
                 .apply(new GroupEvent.OperationOpened(3, "files-2", Optional.empty(), NOON))
                 .apply(new GroupEvent.OperationEnded(4, "files-2", "DONE", NOON))
                 .apply(new GroupEvent.Serving(5, "files-2", "boot", NOON));
-        Wish resume = new Wish.Resume(new Requests.Operator(0, "root", ""));
+        OperatorRequest resume = new OperatorRequest.Resume(new Requests.Operator(0, "root", ""));
         Decision well = decide(serving, Memory.fresh(0), 0, new Input.Wanted("w", resume));
         assertThat(answer(well).exit()).isEqualTo(ExitCode.REFUSED);
 
@@ -274,7 +274,7 @@ class MemberRulesTest {
                 decide(serving, Memory.fresh(0), 0, new Input.SagaLooked("files-2", List.of("volume tank: gone")));
         Decision down = decide(serving, broken.memory(), 10, new Input.Wanted("w", resume));
         assertThat(down.acts())
-                .contains(new Act.Saga("files-2", new SagaInput.Release("stopped for a restart")));
+                .contains(new MemberEffect.Saga("files-2", new SagaInput.Release("stopped for a restart")));
         GroupState going = after(serving, down);
         assertThat(going.openOperation()).contains("files-2");
 
@@ -311,8 +311,8 @@ class MemberRulesTest {
 
     private static boolean isGiven(GroupState state, Memory memory, long millis) {
         return decide(state, memory, millis, new Input.Wanted("w", failover())).acts().stream()
-                .filter(Act.Assess.class::isInstance)
-                .map(act -> ((Act.Assess) act).given())
+                .filter(MemberEffect.Assess.class::isInstance)
+                .map(act -> ((MemberEffect.Assess) act).given())
                 .findFirst()
                 .orElseThrow();
     }
@@ -325,8 +325,8 @@ class MemberRulesTest {
 
     private static List<String> opened(Decision decision) {
         return decision.acts().stream()
-                .filter(a -> a instanceof Act.Saga s && s.order() instanceof SagaOrder.Open)
-                .map(a -> ((Act.Saga) a).saga())
+                .filter(a -> a instanceof MemberEffect.Saga s && s.order() instanceof SagaRequest.Open)
+                .map(a -> ((MemberEffect.Saga) a).saga())
                 .toList();
     }
 
@@ -338,7 +338,9 @@ class MemberRulesTest {
     }
 
     private static long answers(Decision decision) {
-        return decision.acts().stream().filter(Act.Reply.class::isInstance).count();
+        return decision.acts().stream()
+                .filter(MemberEffect.Reply.class::isInstance)
+                .count();
     }
 
     private static Input home(Claim claim, int copied) {
@@ -351,20 +353,21 @@ class MemberRulesTest {
     @Test
     void anAgentThatStartsLooksAtAHolderWhoseFirstHeartbeatDoesNotCome() {
         Decision started = decide(heldBy(A1), Memory.fresh(0), 0, new Input.JournalRead());
-        assertThat(started.acts()).contains(new Act.ExpectWord("a", 1_300));
+        assertThat(started.acts()).contains(new MemberEffect.ExpectWord("a", 1_300));
     }
 
     @Test
     void aHigherClaimThatIsHeardIsStoredBeforeAnythingIsDone() {
         Decision decision = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Heard(beat(A2)));
         assertThat(decision.events()).hasSize(1);
-        assertThat(decision.acts().get(0)).isInstanceOf(Act.TellStanding.class);
+        assertThat(decision.acts().get(0)).isInstanceOf(MemberEffect.TellStanding.class);
     }
 
     @Test
     void whoKnewNothingOfAGroupThatIsHeldAbstainsUntilItHasHeardAllOthers() {
         Decision heard = decide(GroupState.EMPTY, Memory.fresh(0), 0, new Input.Heard(beat(A2)));
-        assertThat(heard.acts()).containsExactly(new Act.Send("a", new GroupMessage.AskDefinition("b", "files")));
+        assertThat(heard.acts())
+                .containsExactly(new MemberEffect.Send("a", new GroupMessage.AskDefinition("b", "files")));
         GroupMessage told = new GroupMessage.Definition("a", "files", Sample.group(), A2);
         Decision again = decide(GroupState.EMPTY, heard.memory(), 10, new Input.Heard(told));
         GroupState knows = after(GroupState.EMPTY, again);
@@ -376,7 +379,8 @@ class MemberRulesTest {
                 decide(knows, again.memory(), 20, new Input.Heard(new GroupMessage.Propose("a", "files", next)));
         assertThat(asked.events()).isEmpty();
         assertThat(asked.acts())
-                .containsExactly(new Act.Send("a", new GroupMessage.Acknowledge("b", "files", next, Claim.NONE)));
+                .containsExactly(
+                        new MemberEffect.Send("a", new GroupMessage.Acknowledge("b", "files", next, Claim.NONE)));
 
         GroupMessage fresh = new GroupMessage.Beat(
                 "a",
@@ -402,7 +406,7 @@ class MemberRulesTest {
         Decision started = MemberRules.on(repaired, heldBy(A1), Memory.fresh(0), at(0), new Input.JournalRead());
         GroupState abstains = after(heldBy(A1), started);
         assertThat(abstains.abstains()).isTrue();
-        Wish resolve = new Wish.Resolve(new Requests.Operator(0, "root", ""));
+        OperatorRequest resolve = new OperatorRequest.Resolve(new Requests.Operator(0, "root", ""));
         Decision resolved = decide(abstains, started.memory(), 10, new Input.Wanted("w", resolve));
         assertThat(answer(resolved).exit()).isEqualTo(ExitCode.DONE);
         GroupState votes = after(abstains, resolved);
@@ -425,7 +429,7 @@ class MemberRulesTest {
         Decision kept = MemberRules.on(repaired, open, Memory.fresh(0), at(0), never);
         assertThat(kept.events()).isEmpty();
 
-        Wish.Resolve resolve = new Wish.Resolve(new Requests.Operator(0, "root", ""));
+        OperatorRequest.Resolve resolve = new OperatorRequest.Resolve(new Requests.Operator(0, "root", ""));
         Decision closed = decide(open, Memory.fresh(0), 10, new Input.SagaIs("w", resolve, "files-2", SagaState.EMPTY));
         assertThat(answer(closed).exit()).isEqualTo(ExitCode.DONE);
         GroupState after = after(open, closed);
@@ -463,13 +467,15 @@ class MemberRulesTest {
 
     @Test
     void whoseAnswerTheJournalDidNotTakeIsToldWhereToLook() {
-        Act.Reply done = new Act.Reply("w", Answer.of(ExitCode.DONE, "b serves"));
-        Act.KeepMirror mirror = new Act.KeepMirror("m", Sample.volume("tank"), true);
-        Decision lost = new Decision(Memory.fresh(0), List.of(), List.of(done, new Act.TellStanding(), mirror));
+        MemberEffect.Reply done = new MemberEffect.Reply("w", Answer.of(ExitCode.DONE, "b serves"));
+        MemberEffect.KeepMirror mirror = new MemberEffect.KeepMirror("m", Sample.volume("tank"), true);
+        Decision lost =
+                new Decision(Memory.fresh(0), List.of(), List.of(done, new MemberEffect.TellStanding(), mirror));
         Member b = OneMember.of("b", Sample.group(), Sample.claim(1, "a")).me;
         Answer where = Answer.of(
                 ExitCode.NEEDS_ATTENTION,
                 "the journal could not be written; to check the result of the operation, run: sfo status files");
-        assertThat(MemberRules.unsaid(b, lost)).containsExactly(new Act.Reply("w", where), new Act.Reply("m", where));
+        assertThat(MemberRules.unsaid(b, lost))
+                .containsExactly(new MemberEffect.Reply("w", where), new MemberEffect.Reply("m", where));
     }
 }

@@ -50,15 +50,16 @@ class MirroringTest {
         OneMember a = mirrors(Sync.REPLICATING).at(1_000);
         a.on(new Input.MirrorWanted("w", TANK, false));
         assertThat(a.beat("b").mirrors()).extracting(MirrorState::sync).containsExactly(Sync.SOLO);
-        assertThat(a.acts(Act.KeepMirror.class)).isEmpty();
-        assertThat(a.at(1_100).hears(heard(a, 999)).acts(Act.KeepMirror.class)).isEmpty();
-        assertThat(a.hears(heard(a, 1_000)).acts(Act.KeepMirror.class))
-                .containsExactly(new Act.KeepMirror("w", TANK, false));
+        assertThat(a.acts(MemberEffect.KeepMirror.class)).isEmpty();
+        assertThat(a.at(1_100).hears(heard(a, 999)).acts(MemberEffect.KeepMirror.class))
+                .isEmpty();
+        assertThat(a.hears(heard(a, 1_000)).acts(MemberEffect.KeepMirror.class))
+                .containsExactly(new MemberEffect.KeepMirror("w", TANK, false));
         assertThat(a.at(2_000).tick().beat("b").mirrors())
                 .as("until its own side says so")
                 .extracting(MirrorState::sync)
                 .containsExactly(Sync.SOLO);
-        assertThat(a.hears(heard(a, 2_000)).acts(Act.KeepMirror.class))
+        assertThat(a.hears(heard(a, 2_000)).acts(MemberEffect.KeepMirror.class))
                 .as("once")
                 .isEmpty();
     }
@@ -66,9 +67,9 @@ class MirroringTest {
     @Test
     void oneThatIsSilentIsNotWaitedForForLongAndAMirrorThatDoesNotWorkEndsAtOnce() {
         OneMember a = mirrors(Sync.REPLICATING).on(new Input.MirrorWanted("w", TANK, false));
-        assertThat(a.at(4_999).tick().acts(Act.KeepMirror.class)).isEmpty();
-        assertThat(a.at(5_000).tick().acts(Act.KeepMirror.class)).hasSize(1);
+        assertThat(a.at(4_999).tick().acts(MemberEffect.KeepMirror.class)).isEmpty();
+        assertThat(a.at(5_000).tick().acts(MemberEffect.KeepMirror.class)).hasSize(1);
         OneMember alone = mirrors(Sync.SOLO).on(new Input.MirrorWanted("w", TANK, false));
-        assertThat(alone.acts(Act.KeepMirror.class)).hasSize(1);
+        assertThat(alone.acts(MemberEffect.KeepMirror.class)).hasSize(1);
     }
 }

@@ -10,8 +10,8 @@ import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.GroupDefinition;
 
 class OfflineChangeTest {
-    private static final Wish REMOVE_SHARES =
-            new Wish.Change(group -> group.withShares(List.of()), "removed", OneMember.ROOT);
+    private static final OperatorRequest REMOVE_SHARES =
+            new OperatorRequest.Change(group -> group.withShares(List.of()), "removed", OneMember.ROOT);
 
     private static OneMember survivor(GroupDefinition group) {
         return OneMember.of("b", group, Sample.claim(1, "a"))
@@ -45,7 +45,8 @@ class OfflineChangeTest {
 
     @Test
     void volumesAreNotRemoved() {
-        Wish removeVolumes = new Wish.Change(group -> group.withVolumes(List.of()), "removed", OneMember.ROOT);
+        OperatorRequest removeVolumes =
+                new OperatorRequest.Change(group -> group.withVolumes(List.of()), "removed", OneMember.ROOT);
         assertThat(survivor(Sample.group()).wants(removeVolumes).answer().exit())
                 .isEqualTo(ExitCode.REFUSED);
     }

@@ -1,5 +1,4 @@
 package sfo.agent.rules.member;
-import sfo.agent.rules.SagaOrder;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -9,13 +8,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.LongFunction;
-import sfo.agent.rules.GroupRules;
-import sfo.agent.rules.GroupRules.Standing;
-import sfo.agent.rules.GroupState;
-import sfo.agent.rules.SagaInput;
-import sfo.agent.rules.SagaState;
 import sfo.agent.rules.Sample;
-import sfo.agent.rules.Sign;
+import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.group.GroupRules.Standing;
+import sfo.agent.rules.group.GroupState;
+import sfo.agent.rules.readiness.PeerResponse;
+import sfo.agent.rules.saga.SagaInput;
+import sfo.agent.rules.saga.SagaRequest;
+import sfo.agent.rules.saga.SagaState;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Progress;
@@ -123,9 +123,9 @@ final class OneMember {
 
     OneMember on(Input input) {
         String moment = me.self() + "-" + moments++;
-        Map<String, Sign> signs = new HashMap<>();
-        seen.forEach((from, at) ->
-                signs.put(from, new Sign(at, Duration.between(Sample.NOON, at).toNanos())));
+        Map<String, PeerResponse> signs = new HashMap<>();
+        seen.forEach((from, at) -> signs.put(
+                from, new PeerResponse(at, Duration.between(Sample.NOON, at).toNanos())));
         last = MemberRules.on(me, state, memory, new Moment(wall(), millis * 1_000_000, moment, signs), input);
         memory = last.memory();
         last.events().forEach(event -> state = state.apply(event));
@@ -141,7 +141,7 @@ final class OneMember {
     }
 
     /** An operator's wish named "w". */
-    OneMember wants(Wish what) {
+    OneMember wants(OperatorRequest what) {
         return on(new Input.Wanted("w", what));
     }
 
@@ -167,17 +167,17 @@ final class OneMember {
         return last.events();
     }
 
-    List<Act> acts() {
+    List<MemberEffect> acts() {
         return last.acts();
     }
 
-    <A extends Act> List<A> acts(Class<A> kind) {
+    <A extends MemberEffect> List<A> acts(Class<A> kind) {
         return last.acts().stream().filter(kind::isInstance).map(kind::cast).toList();
     }
 
     /** What was sent, but for heartbeats. */
-    List<Act.Send> sent() {
-        return acts(Act.Send.class).stream()
+    List<MemberEffect.Send> sent() {
+        return acts(MemberEffect.Send.class).stream()
                 .filter(send -> !(send.message() instanceof Beat))
                 .toList();
     }
@@ -185,7 +185,7 @@ final class OneMember {
     /** By appliance, for which claim it was asked for its vote. */
     Map<String, Claim> proposed() {
         Map<String, Claim> all = new TreeMap<>();
-        for (Act.Send send : sent()) {
+        for (MemberEffect.Send send : sent()) {
             if (send.message() instanceof GroupMessage.Propose propose) {
                 all.put(send.to(), propose.claim());
             }
@@ -200,7 +200,7 @@ final class OneMember {
 
     /** The last heartbeat sent to an appliance. */
     Beat beat(String to) {
-        return acts(Act.Send.class).stream()
+        return acts(MemberEffect.Send.class).stream()
                 .filter(send -> send.to().equals(to) && send.message() instanceof Beat)
                 .map(send -> (Beat) send.message())
                 .reduce((one, next) -> next)
@@ -208,11 +208,11 @@ final class OneMember {
     }
 
     Optional<Answer> answered() {
-        List<Act.Reply> replies = acts(Act.Reply.class);
+        List<MemberEffect.Reply> replies = acts(MemberEffect.Reply.class);
         if (replies.size() > 1 || replies.stream().anyMatch(r -> !r.wish().equals("w"))) {
             throw new AssertionError("one answer to one wish: " + replies);
         }
-        return replies.stream().map(Act.Reply::answer).findFirst();
+        return replies.stream().map(MemberEffect.Reply::answer).findFirst();
     }
 
     Answer answer() {
@@ -231,12 +231,14 @@ final class OneMember {
     }
 
     List<Progress> shown() {
-        return acts(Act.Show.class).stream().map(Act.Show::news).toList();
+        return acts(MemberEffect.Show.class).stream()
+                .map(MemberEffect.Show::news)
+                .toList();
     }
 
     /** What sagas are told, with their names. */
-    List<Act.Saga> orders() {
-        return acts(Act.Saga.class);
+    List<MemberEffect.Saga> orders() {
+        return acts(MemberEffect.Saga.class);
     }
 
     /** What was said to sagas, but for orders to open or to prepare. */
@@ -250,8 +252,8 @@ final class OneMember {
     /** The saga that was opened, and how. */
     Opening opened() {
         List<Opening> all = orders().stream()
-                .filter(order -> order.order() instanceof SagaOrder.Open)
-                .map(order -> new Opening(order.saga(), (SagaOrder.Open) order.order()))
+                .filter(order -> order.order() instanceof SagaRequest.Open)
+                .map(order -> new Opening(order.saga(), (SagaRequest.Open) order.order()))
                 .toList();
         if (all.size() != 1) {
             throw new AssertionError("one saga is opened: " + all);
@@ -259,7 +261,7 @@ final class OneMember {
         return all.get(0);
     }
 
-    record Opening(String saga, SagaOrder.Open order) {}
+    record Opening(String saga, SagaRequest.Open order) {}
 
     Standing standing() {
         return GroupRules.standing(state, me.self(), me.boot());
@@ -271,25 +273,25 @@ final class OneMember {
 
     // --- wishes, sagas, peers
 
-    static Wish.Failover failover() {
+    static OperatorRequest.Failover failover() {
         return failover(Optional.empty());
     }
 
-    static Wish.Failover failover(Optional<String> override) {
+    static OperatorRequest.Failover failover(Optional<String> override) {
         return failover(Optional.empty(), override);
     }
 
-    static Wish.Failover failover(Optional<String> from, Optional<String> override) {
-        return new Wish.Failover(
+    static OperatorRequest.Failover failover(Optional<String> from, Optional<String> override) {
+        return new OperatorRequest.Failover(
                 new Requests.Failover("files", from, Optional.empty(), Optional.empty(), override, false, false), ROOT);
     }
 
     /** An operator's failover whose proof finds nothing against it. */
-    OneMember proved(Wish.Failover wish, String from) {
+    OneMember proved(OperatorRequest.Failover wish, String from) {
         return proved(wish, new Assessment(state.definition().orElseThrow(), from, List.of(), Optional.empty()));
     }
 
-    OneMember proved(Wish.Failover wish, Assessment assessment) {
+    OneMember proved(OperatorRequest.Failover wish, Assessment assessment) {
         return on(new Input.Assessed("w", wish, Optional.of(assessment), ""));
     }
 

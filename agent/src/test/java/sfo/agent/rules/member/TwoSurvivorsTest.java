@@ -31,9 +31,10 @@ class TwoSurvivorsTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "the operator's word"})
     void whileItProvesAnotherClaimsAndItsProofIsOfNoUseAnyMore(String override) {
-        Wish.Failover wish = OneMember.failover(Optional.of(override).filter(text -> !text.isEmpty()));
+        OperatorRequest.Failover wish = OneMember.failover(Optional.of(override).filter(text -> !text.isEmpty()));
         b.wants(wish).at(100).hears(new GroupMessage.Propose("c", "files", C2));
-        assertThat(b.sent()).containsExactly(new Act.Send("c", new GroupMessage.Acknowledge("b", "files", C2, C2)));
+        assertThat(b.sent())
+                .containsExactly(new MemberEffect.Send("c", new GroupMessage.Acknowledge("b", "files", C2, C2)));
 
         b.at(500).proved(wish, "a");
         assertThat(b.events()).isEmpty();
@@ -56,8 +57,8 @@ class TwoSurvivorsTest {
         Claim lower = Sample.claim(2, "a");
         b.at(600).hears(new GroupMessage.Propose("a", "files", lower));
         assertThat(b.sent())
-                .containsExactly(
-                        new Act.Send("a", new GroupMessage.Acknowledge("b", "files", lower, Sample.claim(1, "a"))));
+                .containsExactly(new MemberEffect.Send(
+                        "a", new GroupMessage.Acknowledge("b", "files", lower, Sample.claim(1, "a"))));
         assertThat(b.memory.operation()).isPresent();
     }
 

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import sfo.agent.rules.GroupState;
 import sfo.agent.rules.Sample;
+import sfo.agent.rules.group.GroupState;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.peer.GroupMessage;
 
@@ -35,7 +35,7 @@ class UnstorableTest {
 
     private static boolean saysSomething(Decision decision) {
         return decision.acts().stream()
-                .anyMatch(act -> act instanceof Act.Send s && s.message() instanceof GroupMessage.Beat);
+                .anyMatch(act -> act instanceof MemberEffect.Send s && s.message() instanceof GroupMessage.Beat);
     }
 
     @Test

@@ -4,8 +4,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import sfo.agent.rules.GroupState;
 import sfo.agent.rules.Sample;
+import sfo.agent.rules.group.GroupState;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
 import sfo.protocol.events.GroupEvent;
@@ -82,8 +82,8 @@ final class Voting {
                 serves));
     }
 
-    static Wish failover() {
-        return new Wish.Failover(
+    static OperatorRequest failover() {
+        return new OperatorRequest.Failover(
                 new Requests.Failover(
                         "files", Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), false, false),
                 new Requests.Operator(0, "root", ""));
@@ -105,27 +105,27 @@ final class Voting {
 
     static List<GroupMessage> sent(Decision decision, String to) {
         return decision.acts().stream()
-                .filter(act -> act instanceof Act.Send s && s.to().equals(to))
-                .map(act -> ((Act.Send) act).message())
+                .filter(act -> act instanceof MemberEffect.Send s && s.to().equals(to))
+                .map(act -> ((MemberEffect.Send) act).message())
                 .toList();
     }
 
     static Answer answer(Decision decision) {
         return decision.acts().stream()
-                .filter(Act.Reply.class::isInstance)
-                .map(act -> ((Act.Reply) act).answer())
+                .filter(MemberEffect.Reply.class::isInstance)
+                .map(act -> ((MemberEffect.Reply) act).answer())
                 .findFirst()
                 .orElseThrow();
     }
 
     static boolean answers(Decision decision) {
-        return decision.acts().stream().anyMatch(Act.Reply.class::isInstance);
+        return decision.acts().stream().anyMatch(MemberEffect.Reply.class::isInstance);
     }
 
     static List<Long> passes(Decision decision) {
         return decision.acts().stream()
-                .filter(Act.PassUntil.class::isInstance)
-                .map(act -> ((Act.PassUntil) act).nanos())
+                .filter(MemberEffect.PassUntil.class::isInstance)
+                .map(act -> ((MemberEffect.PassUntil) act).nanos())
                 .toList();
     }
 }

@@ -1,5 +1,4 @@
 package sfo.agent.rules.member;
-import sfo.agent.rules.SagaOrder;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static sfo.agent.rules.member.Voting.A1;
@@ -28,7 +27,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import sfo.agent.rules.GroupState;
+import sfo.agent.rules.group.GroupState;
+import sfo.agent.rules.saga.SagaRequest;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Requests.Operator;
@@ -122,29 +122,30 @@ class WitnessTest {
                 heldByA(group(witness(0))).apply(new GroupEvent.Serving(3, "files-1", "the boot before", NOON));
         Decision heard = first(A, booted, 1_000, says("w", A1, VERSION, Map.of("a", "run:900000000")));
         assertThat(heard.acts())
-                .anyMatch(act -> act instanceof Act.Saga s
-                        && s.order() instanceof SagaOrder.Open o
+                .anyMatch(act -> act instanceof MemberEffect.Saga s
+                        && s.order() instanceof SagaRequest.Open o
                         && o.kind() == SagaEvent.Kind.RESUME);
         Decision other = first(A, booted, 1_000, says("w", Voting.B2, VERSION, Map.of("a", "run:900000000")));
         assertThat(after(booted, other).claim()).isEqualTo(Voting.B2);
-        assertThat(other.acts()).noneMatch(act -> act instanceof Act.Saga s && s.order() instanceof SagaOrder.Open);
+        assertThat(other.acts())
+                .noneMatch(act -> act instanceof MemberEffect.Saga s && s.order() instanceof SagaRequest.Open);
     }
 
-    static Stream<Wish> whatItNeverDoes() {
+    static Stream<OperatorRequest> whatItNeverDoes() {
         UnaryOperator<GroupDefinition> same = d -> d;
         return Stream.of(
                 failover(),
-                new Wish.Undo(new Requests.Undo("files", false, false), ROOT),
-                new Wish.Resume(ROOT),
-                new Wish.Change(same, "", ROOT),
-                new Wish.Destroy(ROOT),
-                new Wish.Check(),
-                new Wish.ShowPlan(false));
+                new OperatorRequest.Undo(new Requests.Undo("files", false, false), ROOT),
+                new OperatorRequest.Resume(ROOT),
+                new OperatorRequest.Change(same, "", ROOT),
+                new OperatorRequest.Destroy(ROOT),
+                new OperatorRequest.Check(),
+                new OperatorRequest.ShowPlan(false));
     }
 
     @ParameterizedTest
     @MethodSource("whatItNeverDoes")
-    void whatWouldMakeItServeIsRefused(Wish wish) {
+    void whatWouldMakeItServeIsRefused(OperatorRequest wish) {
         Decision decision = first(W, heldByA(group(witness(0))), 0, new Input.Wanted("w", wish));
         assertThat(answer(decision).exit()).isEqualTo(ExitCode.REFUSED);
         assertThat(answer(decision).text()).contains("w is a witness", "on a or b");
@@ -156,7 +157,7 @@ class WitnessTest {
     @Test
     void ofTwoClaimsOfOneGenerationItChoosesNone() {
         GroupState state = heldByA(group(witness(0))).apply(new GroupEvent.ConflictFound(3, B1, NOON));
-        Decision decision = first(W, state, 0, new Input.Wanted("w", new Wish.Resolve(ROOT)));
+        Decision decision = first(W, state, 0, new Input.Wanted("w", new OperatorRequest.Resolve(ROOT)));
         assertThat(answer(decision).exit()).isEqualTo(ExitCode.REFUSED);
         assertThat(decision.events()).isEmpty();
     }
@@ -165,7 +166,7 @@ class WitnessTest {
     @Test
     void thatItMayHaveForgottenClaimsAnOperatorResolvesThereToo() {
         GroupState state = heldByA(group(witness(0))).apply(new GroupEvent.Abstained(3, "its journal was lost", NOON));
-        Decision decision = first(W, state, 0, new Input.Wanted("w", new Wish.Resolve(ROOT)));
+        Decision decision = first(W, state, 0, new Input.Wanted("w", new OperatorRequest.Resolve(ROOT)));
         assertThat(answer(decision).exit()).isEqualTo(ExitCode.DONE);
         assertThat(after(state, decision).abstains()).isFalse();
     }
@@ -174,10 +175,10 @@ class WitnessTest {
     void itLooksAtNobodysDeath() {
         GroupState state = heldByA(group(witness(0)));
         assertThat(first(W, state, 0, says("a", A1, VERSION, Map.of())).acts())
-                .noneMatch(Act.ExpectWord.class::isInstance);
-        assertThat(first(W, state, 0, new Input.NoWord("a")).acts()).noneMatch(Act.LookAt.class::isInstance);
+                .noneMatch(MemberEffect.ExpectWord.class::isInstance);
+        assertThat(first(W, state, 0, new Input.NoWord("a")).acts()).noneMatch(MemberEffect.LookAt.class::isInstance);
         assertThat(first(B, state, 0, says("a", A1, VERSION, Map.of())).acts())
-                .anyMatch(Act.ExpectWord.class::isInstance);
+                .anyMatch(MemberEffect.ExpectWord.class::isInstance);
     }
 
     private static Input told(GroupDefinition definition) {
@@ -251,7 +252,7 @@ class WitnessTest {
     @Test
     void aGroupIsMadeOnlyWithItsWord() {
         GroupDefinition made = group(witness(0));
-        Wish create = new Wish.Create(made, ROOT);
+        OperatorRequest create = new OperatorRequest.Create(made, ROOT);
         Decision begun = first(A, GroupState.EMPTY, 0, new Input.Wanted("w", create));
         assertThat(List.of(sent(begun, "b").size(), sent(begun, "w").size())).containsExactly(1, 1);
         Decision one = on(A, GroupState.EMPTY, begun, 10, kept("b"));

@@ -1,0 +1,49 @@
+package sfo.agent.cli;
+
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code sfo help}. Needs no session, so it also works without an agent. */
+@Command(
+        name = "help",
+        description = "Show the help for a command.",
+        footer = {"", "Examples:", "  sfo help failover", "  sfo help group create"})
+final class HelpCommand implements Runnable {
+    @Option(
+            names = {"-h", "--help"},
+            usageHelp = true,
+            description = "Show this help and exit.")
+    boolean help;
+
+    @Spec
+    CommandSpec spec = CommandSpec.create();
+
+    @Parameters(
+            paramLabel = "COMMAND",
+            arity = "0..*",
+            description = "The command to describe. Default: list all commands.")
+    List<String> names = new ArrayList<>();
+
+    @Override
+    public void run() {
+        // the tree that parsed this request may contain only this command
+        CommandLine command = CommandRunner.tree(spec.usageMessage().width(), verb -> {});
+        for (String name : Aliases.rewrite(names)) {
+            if (command.getSubcommands().isEmpty()) {
+                break;
+            }
+            CommandLine subcommand = command.getSubcommands().get(name);
+            if (subcommand == null) {
+                throw new CommandLine.UnmatchedArgumentException(command, List.of(name));
+            }
+            command = subcommand;
+        }
+        command.usage(spec.commandLine().getOut());
+    }
+}

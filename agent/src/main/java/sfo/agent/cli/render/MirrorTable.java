@@ -1,0 +1,136 @@
+package sfo.agent.cli.render;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Volume;
+
+/** Renders volumes and the state of their replicas. */
+public final class MirrorTable {
+    /** The address and name of a mirror's export, which contains the claim and the link. */
+    private static final Pattern EXPORT =
+            Pattern.compile("(\\S+:\\d+ )?[^\\s/]+/[^\\s/]+/\\d+-[^\\s/]+/[^\\s/]+/[^\\s;,:]+");
+
+    /** A volume with the known states of its replicas. */
+    public record Row(String group, Volume volume, List<MirrorState> states) {
+        public String name() {
+            return group + "/" + volume.name();
+        }
+
+        public boolean isNamed(String text) {
+            return text.equals(volume.name()) || text.equals(name());
+        }
+    }
+
+    private MirrorTable() {}
+
+    public static List<Row> rows(List<Views.GroupView> groups) {
+        return groups.stream()
+                .flatMap(g -> g.definition().volumes().stream()
+                        .map(v -> new Row(
+                                g.definition().name(),
+                                v,
+                                g.mirrors().stream()
+                                        .filter(m -> m.volume().equals(v.name()))
+                                        .toList())))
+                .toList();
+    }
+
+    public static String text(List<?> rows, boolean verbose, Instant now, int width) {
+        if (rows.isEmpty()) {
+            return "";
+        }
+        Table table = new Table("").row("VOLUME", "SIZE", "FS", "MODE", "LINK LOSS", "STATE");
+        for (Object one : rows) {
+            Row row = (Row) one;
+            Volume volume = row.volume();
+            table.row(
+                    row.name(),
+                    size(volume),
+                    lower(volume.fileSystem()),
+                    volume.mode() == Volume.Mode.SYNCHRONOUS ? "sync" : "async",
+                    lower(volume.onLinkLoss()),
+                    row.states().isEmpty()
+                            ? "unknown"
+                            : String.join(
+                                    "\n",
+                                    row.states().stream()
+                                            .map(s -> state(s, verbose, now))
+                                            .toList()));
+        }
+        String text = table.text(width);
+        return verbose ? text + backings(rows, width) : text;
+    }
+
+    private static String backings(List<?> rows, int width) {
+        Table table = new Table("").row("VOLUME", "PORT", "MEMBER", "BACKING");
+        for (Object one : rows) {
+            Row row = (Row) one;
+            row.volume()
+                    .backing()
+                    .forEach((member, path) ->
+                            table.row(row.name(), String.valueOf(row.volume().port()), member, path));
+        }
+        return "\n" + table.text(width);
+    }
+
+    /** {@code primary, replicating for 12m}. */
+    static String state(MirrorState state, boolean verbose, Instant now) {
+        String sync = switch (state.sync()) {
+            case REPLICATING -> "replicating";
+            case SYNCING -> "resyncing";
+            case SOLO -> "standalone";
+            case BLOCKED -> "writes blocked";
+            case INCONSISTENT -> "inconsistent";
+            case LOST -> "disconnected";
+            case OUTDATED -> "outdated";
+            case CLEAN -> "stopped cleanly";
+            case FAILED -> "failed";
+            case NEW -> "never synchronized";
+        };
+        StringBuilder text = new StringBuilder(lower(state.role())).append(", ").append(sync);
+        state.since().ifPresent(since -> text.append(" for ").append(Render.age(since, now)));
+        if (state.bytesBehind() > 0) {
+            text.append(", ").append(size(state.bytesBehind())).append(" behind");
+        }
+        return text + detail(state, verbose);
+    }
+
+    /** The detail in parentheses, if there is one. Export names appear only if {@code verbose}. */
+    static String detail(MirrorState state, boolean verbose) {
+        String detail = verbose
+                ? state.detail()
+                : EXPORT.matcher(state.detail())
+                        .replaceAll("")
+                        .replaceFirst("^[;,: ]+", "")
+                        .strip();
+        return detail.isEmpty() ? "" : " (" + detail + ")";
+    }
+
+    private static String lower(Enum<?> value) {
+        return value.name().toLowerCase(Locale.ROOT);
+    }
+
+    /** A volume that is replicated by snapshots has no size of its own. */
+    static String size(Volume volume) {
+        return volume.bySnapshots() ? "pool-sized" : size(volume.bytes());
+    }
+
+    /** In powers of 1024: {@code 100G}, {@code 1.5T}. */
+    public static String size(long bytes) {
+        String units = "BKMGTPE";
+        int unit = 0;
+        double value = bytes;
+        while (value >= 1024 && unit + 1 < units.length()) {
+            value /= 1024;
+            unit++;
+        }
+        String number = value == Math.rint(value) || value >= 100
+                ? String.format(Locale.ROOT, "%.0f", value)
+                : String.format(Locale.ROOT, "%.1f", value);
+        return number + units.charAt(unit);
+    }
+}

@@ -1,0 +1,163 @@
+package sfo.agent.cli.render;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import sfo.protocol.control.Views;
+import sfo.protocol.plan.Plan;
+import sfo.protocol.plan.Step;
+
+/** Renders checks, plans, liveness reports, checkpoints and the history of operations. */
+public final class OperationTables {
+    private OperationTables() {}
+
+    /** The verdict is not included: it is the text of the answer. */
+    static String check(Views.CheckView check, int width) {
+        Table passed = new Table("  ");
+        check.passed().forEach(area -> passed.row("ok  ", area.area(), area.detail()));
+        return passed.text(width)
+                + Findings.report(check.reasons(), width)
+                + check.dossier().map(d -> dossier(d, width)).orElse("");
+    }
+
+    /** @param undo whether the plan lists the steps that an undo reverts */
+    public static String plan(Views.PlanView view, boolean undo, boolean verbose, int width) {
+        Plan plan = view.plan();
+        String what;
+        if (undo) {
+            what = plan.appliance() + " hands " + plan.group() + " back";
+        } else if (plan.from().equals(plan.appliance())) {
+            what = plan.appliance() + " starts " + plan.group();
+        } else {
+            what = plan.appliance() + " takes over " + plan.group() + " from " + plan.from();
+        }
+        String heading = "Plan " + view.hash() + ": " + what + " in about " + Render.millis(view.estimatedMillis())
+                + view.fence()
+                        .map(agent ->
+                                "\nFirst, " + plan.from() + " is fenced with " + agent + " and must be confirmed off.")
+                        .orElse("");
+        List<String> ids = plan.steps().stream().map(Step::id).toList();
+        Table table = undo
+                ? new Table("").row("#", "PHASE", "STEP TO UNDO")
+                : new Table("").row("#", "PHASE", "AFTER", "STEP");
+        for (Step step : plan.steps()) {
+            String number = String.valueOf(ids.indexOf(step.id()) + 1);
+            String phase = step.phase().name().toLowerCase(Locale.ROOT);
+            if (undo) {
+                table.row(number, phase, step.resource().action());
+            } else {
+                table.row(
+                        number,
+                        phase,
+                        ranges(step.after().stream()
+                                .map(id -> ids.indexOf(id) + 1)
+                                .sorted()
+                                .toList()),
+                        step.resource().action() + (step.essential() ? "" : " (failure is not fatal)"));
+            }
+            table.note(verbose ? "id: " + step.id() : "");
+        }
+        return new Table("").row(heading).text(width) + "\n" + table.text(width);
+    }
+
+    /** Ascending numbers in the form {@code 1-3,7}. */
+    private static String ranges(List<Integer> numbers) {
+        return numbers.stream()
+                .filter(first -> !numbers.contains(first - 1))
+                .map(first -> {
+                    int last = first;
+                    while (numbers.contains(last + 1)) {
+                        last++;
+                    }
+                    return last == first ? String.valueOf(first) : first + "-" + last;
+                })
+                .collect(Collectors.joining(","));
+    }
+
+    static String dossier(Views.DossierView dossier, int width) {
+        Table table = new Table("  ").row("CHANNEL", "FINDING", "EVIDENCE");
+        dossier.evidence().forEach(e -> table.row(e.channel(), words(e.finding()), e.detail()));
+        return "Liveness report for " + dossier.appliance() + ": " + dossier.verdict() + "\n" + table.text(width);
+    }
+
+    /** Follows the live steps: the liveness report if no step ran, and the unresolved items. */
+    static String outcome(Views.SagaView saga, int width) {
+        StringBuilder text = new StringBuilder();
+        if (saga.steps().isEmpty()) {
+            saga.dossier().ifPresent(d -> text.append(dossier(d, width)));
+        }
+        return text + open(saga.openItems(), width);
+    }
+
+    private static String open(List<String> items, int width) {
+        Table table = new Table("  ");
+        items.forEach(item -> table.row("unresolved", item));
+        return table.text(width);
+    }
+
+    public static String history(List<?> sagas, boolean verbose, int width) {
+        if (sagas.isEmpty()) {
+            return "";
+        }
+        Table table = new Table("").row("STARTED", "GROUP", "OPERATION", "STATE", "DURATION");
+        StringBuilder details = new StringBuilder();
+        for (Object one : sagas) {
+            Views.SagaView saga = (Views.SagaView) one;
+            table.row(
+                    saga.started().toString().replaceAll("\\.\\d+", ""),
+                    saga.group(),
+                    saga.kind(),
+                    saga.state(),
+                    Render.lasted(saga).map(Render::millis).orElse("-"));
+            table.note("by " + saga.operator() + (saga.reason().isEmpty() ? "" : ": " + saga.reason()));
+            if (verbose) {
+                details.append('\n').append(detail(saga, width));
+            }
+        }
+        return table.text(width) + details;
+    }
+
+    private static String detail(Views.SagaView saga, int width) {
+        Table table = new Table("  ");
+        for (Views.StepView step : saga.steps()) {
+            table.row(
+                    step.phase().name().toLowerCase(Locale.ROOT),
+                    step.state(),
+                    step.millis() + " ms",
+                    step.title() + (step.detail().isEmpty() ? "" : " (" + step.detail() + ")"));
+        }
+        return saga.kind() + " of " + saga.group() + ", generation "
+                + saga.claim().generation() + ", " + saga.id()
+                + "\n" + saga.dossier().map(d -> dossier(d, width)).orElse("") + table.text(width)
+                + open(saga.openItems(), width);
+    }
+
+    static String checkpoint(Views.CheckpointView checkpoint, int width) {
+        Table table = new Table("").row("STEP", "PREVIOUS STATE");
+        for (Map.Entry<String, Map<String, String>> step : new TreeMap<>(checkpoint.facts()).entrySet()) {
+            table.row(step.getKey(), facts(step.getValue()));
+        }
+        return "Checkpoint of " + checkpoint.saga() + ", taken " + checkpoint.made() + "\n\n" + table.text(width);
+    }
+
+    private static String facts(Map<String, String> facts) {
+        return facts.isEmpty()
+                ? "not present"
+                : String.join(
+                        "\n",
+                        new TreeMap<>(facts)
+                                .entrySet().stream()
+                                        .map(e -> e.getKey() + "=" + e.getValue())
+                                        .toList());
+    }
+
+    private static String words(String finding) {
+        return switch (finding) {
+            case "SILENT" -> "no response";
+            case "PROVES_NOTHING" -> "inconclusive";
+            default -> finding.toLowerCase(Locale.ROOT);
+        };
+    }
+}

@@ -1,0 +1,216 @@
+package sfo.agent.cli.render;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import sfo.agent.rules.definition.SkipRules;
+import sfo.agent.rules.readiness.FailoverOutlook;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.IscsiTarget;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Share;
+import sfo.protocol.model.Volume;
+
+/**
+ * The text of {@code sfo status}. It states only what this appliance knows: a standby cannot see whether clients are served.
+ *
+ * @param backups all known config backups; empty if the list could not be read in time
+ */
+public record StatusPage(
+        Views.StatusView status, Optional<List<Views.BackupView>> backups, boolean verbose, Instant now) {
+    private static final Set<String> OUTAGES = Set.of("NOT-SERVED", SkipRules.OFFLINE);
+    private static final Pattern CLAIM_ID = Pattern.compile("\\b(\\d+-[\\w.-]+)-[0-9a-f]{8}\\b");
+    private static final int NAMES_SHOWN = 8;
+
+    public String text(int width) {
+        String members = status.members().stream()
+                .map(m -> m.appliance() + " " + m.state() + (m.witness() ? " (witness)" : ""))
+                .collect(Collectors.joining(", "));
+        StringBuilder text = new StringBuilder(new Table("")
+                .row("Appliance", status.appliance() + " (version " + status.version() + ")")
+                .row("Members", members.isEmpty() ? "unknown" : members)
+                .text(width));
+        if (status.groups().isEmpty()) {
+            text.append('\n').append(new Table("").row(noGroup()).text(width));
+        }
+        status.groups().forEach(group -> text.append('\n').append(group(group, width)));
+        if (verbose) {
+            text.append('\n').append(Tables.members(status.members(), true, now, width));
+        }
+        return text.toString();
+    }
+
+    /** An appliance that lost its journal learns its groups from its peers, so nobody should create them again. */
+    private String noGroup() {
+        String silent = status.members().stream()
+                .filter(m -> !m.self() && !m.state().equals("up"))
+                .map(Views.MemberView::appliance)
+                .collect(Collectors.joining(", "));
+        return silent.isEmpty()
+                ? "No groups exist. To create one, run: sfo group create"
+                : "No groups are known on this appliance, and nothing is served.\nWaiting for " + silent
+                        + " to respond. Existing groups appear when the agents connect.\n"
+                        + "To see which agents are reachable, run: sfo members";
+    }
+
+    private String group(Views.GroupView group, int width) {
+        GroupDefinition definition = group.definition();
+        Table table = new Table("  ").row("Active", active(group));
+        group.operation().ifPresent(saga -> table.row("Operation", Render.operation(saga, now)));
+        if (!group.waiting().isEmpty()) {
+            table.row(
+                    "Waiting",
+                    verbose
+                            ? group.waiting()
+                            : CLAIM_ID.matcher(group.waiting()).replaceAll("$1"));
+        }
+        if (group.state() != Views.GroupState.WITNESS) {
+            table.row("Replicas", replicas(group)).row("Config backup", backups(group));
+        }
+        table.row("Failover", FailoverOutlook.of(group, status.appliance(), backups))
+                .row("Serving", serving(group))
+                .row("Addresses", addresses(definition));
+        resources(table, "SMB shares", shares(definition, Share.Protocol.SMB));
+        resources(table, "NFS exports", shares(definition, Share.Protocol.NFS));
+        resources(
+                table,
+                "iSCSI targets",
+                definition.targets().stream().map(IscsiTarget::name).toList());
+        if (verbose && !group.claim().isNone()) {
+            table.row("Claim", group.claim().tag());
+        }
+        return "Group " + definition.name() + ": " + group.state() + "\n" + table.text(width)
+                + (group.reasons().isEmpty() ? "" : "\n" + Findings.report(group.reasons(), width));
+    }
+
+    private String active(Views.GroupView group) {
+        String home = "; home is " + group.definition().home();
+        String active = group.claim().appliance();
+        if (group.claim().isNone()) {
+            return "none" + home;
+        }
+        if (active.equals(status.appliance())) {
+            return active + (group.servedHere() ? " (this appliance)" : " (this appliance, not serving)") + home;
+        }
+        String trouble = status.members().stream()
+                .filter(m -> m.appliance().equals(active) && !m.state().equals("up"))
+                .map(m -> " (" + m.state()
+                        + m.lastSeen()
+                                .map(seen -> ", last seen " + Render.age(seen, now) + " ago")
+                                .orElse("")
+                        + ")")
+                .collect(Collectors.joining());
+        return active + trouble + home;
+    }
+
+    private String replicas(Views.GroupView group) {
+        List<String> lines = new ArrayList<>();
+        for (Volume volume : group.definition().volumes()) {
+            lines.add(volume.name() + ": "
+                    + group.mirrors().stream()
+                            .filter(mirror -> mirror.volume().equals(volume.name()))
+                            .findFirst()
+                            .map(mirror -> replica(volume, mirror))
+                            .orElse("unknown"));
+        }
+        return lines.isEmpty() ? "no volumes" : String.join("\n", lines);
+    }
+
+    private String replica(Volume volume, MirrorState mirror) {
+        String state = MirrorTable.state(mirror, verbose, now);
+        if (mirror.sync() != MirrorState.Sync.REPLICATING) {
+            return state;
+        }
+        String summary;
+        if (!volume.kind().hasReplica()) {
+            summary = "shared disk";
+        } else if (volume.bySnapshots()) {
+            summary = "replicated by snapshots"
+                    + mirror.since()
+                            .filter(since -> mirror.role() == MirrorState.Role.SECONDARY)
+                            .map(since -> ", the last is " + Render.age(since, now) + " old")
+                            .orElse("");
+        } else {
+            summary = volume.mirrorsAsynchronously() ? "replicating asynchronously, may be behind" : "up to date";
+        }
+        return summary + (verbose ? "; " + state : MirrorTable.detail(mirror, false));
+    }
+
+    /** A failover needs the active appliance's backup on the standby. A standby knows only the copies that it stores. */
+    private String backups(Views.GroupView group) {
+        if (backups.isEmpty() || group.claim().isNone()) {
+            return "unknown; run: sfo backup list";
+        }
+        String active = group.claim().appliance();
+        boolean here = active.equals(status.appliance());
+        List<String> lines = new ArrayList<>();
+        for (String standby : group.definition().members()) {
+            if (!standby.equals(active) && (here || standby.equals(status.appliance()))) {
+                lines.add("of " + active + " on " + standby + ": "
+                        + backups.get().stream()
+                                .filter(b -> b.good()
+                                        && b.appliance().equals(active)
+                                        && b.keptBy().equals(standby))
+                                .max(Comparator.comparing(Views.BackupView::made))
+                                .map(b -> b.made().equals(Instant.EPOCH)
+                                        ? "age unknown"
+                                        : Render.age(b.made(), now) + " old")
+                                .orElse(here ? "none confirmed" : "no valid backup"));
+            }
+        }
+        if (backups.get().stream().anyMatch(b -> !b.good() && b.appliance().equals(active))) {
+            lines.add("a backup failed or is damaged; run: sfo backup list");
+        }
+        return String.join("\n", lines);
+    }
+
+    private String serving(Views.GroupView group) {
+        if (group.operation().isPresent()) {
+            return "interrupted by the operation";
+        }
+        if (!group.servedHere()) {
+            String active = group.claim().appliance();
+            return group.claim().isNone() || active.equals(status.appliance())
+                    ? "no"
+                    : "not from this appliance; only " + active + " can report on its clients";
+        }
+        if (!group.waiting().isEmpty()) {
+            return "may be interrupted (see Waiting)";
+        }
+        if (group.reasons().stream().anyMatch(reason -> OUTAGES.contains(reason.code()))) {
+            return "some or all resources are unavailable (see below)";
+        }
+        return group.reasons().stream().anyMatch(reason -> reason.code().equals("CHECK-INCOMPLETE"))
+                ? "could not be verified (see below)"
+                : "yes";
+    }
+
+    private String addresses(GroupDefinition definition) {
+        return definition.interfaces().stream()
+                .map(slot -> Render.addresses(slot) + (verbose ? "  " + Render.mac(slot.mac()) : ""))
+                .collect(Collectors.joining("\n"));
+    }
+
+    private static List<String> shares(GroupDefinition definition, Share.Protocol protocol) {
+        return definition.shares().stream()
+                .filter(share -> share.protocol() == protocol)
+                .map(Share::name)
+                .toList();
+    }
+
+    private void resources(Table table, String label, List<String> names) {
+        int shown = verbose ? names.size() : Math.min(NAMES_SHOWN, names.size());
+        if (shown > 0) {
+            table.row(
+                    label,
+                    String.join(", ", names.subList(0, shown))
+                            + (shown < names.size() ? " and " + (names.size() - shown) + " more" : ""));
+        }
+    }
+}

@@ -1,0 +1,78 @@
+package sfo.agent.group;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import sfo.agent.rules.saga.SagaState;
+import sfo.agent.rules.saga.SagaViews;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.Progress;
+import sfo.protocol.control.Views;
+
+/** The requests that await an answer or progress from a group's actor, by request id. */
+final class PendingRequests {
+    private record Waiting(
+            CompletableFuture<Answer> reply, Consumer<Progress> progress, Map<String, Views.StepView> shown) {}
+
+    private final Map<String, Waiting> wishes = new HashMap<>();
+    private final Map<String, CompletableFuture<String>> errors = new HashMap<>();
+
+    String asks(CompletableFuture<Answer> reply, Consumer<Progress> progress) {
+        String wish = UUID.randomUUID().toString();
+        wishes.put(wish, new Waiting(reply, progress, new HashMap<>()));
+        return wish;
+    }
+
+    /** Registers a request whose reply is an error message, or the empty string on success. */
+    String asks(CompletableFuture<String> reply) {
+        String wish = UUID.randomUUID().toString();
+        errors.put(wish, reply);
+        return wish;
+    }
+
+    CompletableFuture<String> error(String wish) {
+        return Optional.ofNullable(errors.remove(wish)).orElseGet(CompletableFuture::new);
+    }
+
+    void answer(String wish, Answer answer) {
+        @Nullable Waiting who = wishes.remove(wish);
+        if (who != null) {
+            who.reply().complete(answer);
+        } else {
+            error(wish).complete(answer.text());
+        }
+    }
+
+    void show(String wish, Progress news) {
+        @Nullable Waiting who = wishes.get(wish);
+        if (who != null) {
+            who.progress().accept(news);
+        }
+    }
+
+    /** Reports each change of a step once. */
+    void moved(String wish, String saga, SagaState state) {
+        @Nullable Waiting who = wishes.get(wish);
+        if (who == null) {
+            return;
+        }
+        // An undo continues the saga of its failover, whose steps still have the results of that time.
+        boolean inherited = who.shown().isEmpty()
+                && (state.undo().isPresent() || state.ended().isPresent());
+        for (Views.StepView step : SagaViews.steps(state)) {
+            boolean news = !step.equals(who.shown().put(step.id(), step));
+            boolean old = inherited
+                    && !step.state().equals("undoing")
+                    && !step.state().equals("undone");
+            if (news && !old && !step.state().equals("waiting")) {
+                who.progress()
+                        .accept(new Progress(
+                                saga, step.id(), step.title(), step.state(), step.millis(), step.detail()));
+            }
+        }
+    }
+}

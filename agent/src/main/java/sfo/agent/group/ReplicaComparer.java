@@ -1,0 +1,152 @@
+package sfo.agent.group;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.locks.LockSupport;
+import sfo.agent.rules.readiness.ComparisonRules;
+import sfo.agent.rules.readiness.ComparisonRules.Look;
+import sfo.agent.rules.readiness.ComparisonRules.Verdict;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.volume.Mirror;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Volume;
+
+/** Compares a primary with its replica while clients write. Each appliance reads its own disk and sends only checksums. */
+final class ReplicaComparer {
+    /** Pieces at once: a peer's answer takes a moment, and nothing else waits long for its disk. */
+    static final int AT_ONCE = 16;
+
+    /** Pieces that are looked at again together. */
+    private static final int UNEQUAL = 256;
+
+    private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final Duration PAUSE = Duration.ofMillis(500);
+
+    /** {@link Mirror#state}. */
+    @FunctionalInterface
+    interface State {
+        MirrorState of(String group, Volume volume, Call call) throws HostException;
+    }
+
+    /** {@link Mirror#sums}. */
+    @FunctionalInterface
+    interface Sums {
+        List<Long> of(String group, Volume volume, long first, int count, Call call) throws HostException;
+    }
+
+    /** Throws when the service may not run any longer. */
+    @FunctionalInterface
+    interface GoOn {
+        void check() throws HostException;
+    }
+
+    private final String self;
+    private final State state;
+    private final Sums sums;
+    private final PeerSums peer;
+
+    ReplicaComparer(String self, State state, Sums sums, PeerSums peer) {
+        this.self = self;
+        this.state = state;
+        this.sums = sums;
+        this.peer = peer;
+    }
+
+    boolean comparable(String group, Volume volume) throws HostException {
+        return volume.kind().mirrorsBlocks() && ComparisonRules.comparable(state(group, volume));
+    }
+
+    private MirrorState state(String group, Volume volume) throws HostException {
+        return state.of(group, volume, Call.within(LIMIT));
+    }
+
+    /** @throws HostException if they differ, or it can't be known */
+    String compare(GroupDefinition group, Volume volume, GoOn goOn) throws HostException {
+        String other = group.members().stream()
+                .filter(member -> !member.equals(self) && volume.backing().containsKey(member))
+                .findFirst()
+                .orElseThrow(() -> new HostException("volume " + volume.name() + " has no replica on another member"));
+        String link = state(group.name(), volume).link();
+        Map<Long, List<Look>> unequal = new TreeMap<>();
+        List<Long> different = new ArrayList<>();
+        long restless = 0;
+        long first = 0;
+        boolean more = true;
+        while (more && different.size() < ComparisonRules.ENOUGH) {
+            goOn.check();
+            long begun = System.nanoTime();
+            List<Look> looks = look(other, group, volume, first, AT_ONCE);
+            for (int i = 0; i < looks.size(); i++) {
+                if (ComparisonRules.verdict(volume.mode(), looks.subList(i, i + 1)) != Verdict.EQUAL) {
+                    unequal.put(first + i, new ArrayList<>(looks.subList(i, i + 1)));
+                }
+            }
+            first += looks.size();
+            more = looks.size() == AT_ONCE;
+            if (unequal.size() >= UNEQUAL || !more) {
+                restless += settle(other, group, volume, unequal, different, goOn);
+            }
+            // half of the disks' time is left to clients
+            LockSupport.parkNanos(System.nanoTime() - begun);
+        }
+        MirrorState now = state(group.name(), volume);
+        if (!ComparisonRules.comparable(now) || !now.link().equals(link)) {
+            throw new HostException("the mirror of volume " + volume.name()
+                    + " was interrupted while the replicas were being compared; see: sfo cdp show " + volume.name());
+        }
+        if (!different.isEmpty()) {
+            throw new HostException(ComparisonRules.damage(volume.name(), self, other, different));
+        }
+        return "identical on " + self + " and " + other + " (checksums of " + first + " chunks compared)"
+                + (restless == 0 ? "" : ", except for " + restless + " that kept changing");
+    }
+
+    /** Looks at these until each is known, and forgets them; how many were written to all the time. */
+    private long settle(
+            String other,
+            GroupDefinition group,
+            Volume volume,
+            Map<Long, List<Look>> unequal,
+            List<Long> different,
+            GoOn goOn)
+            throws HostException {
+        long restless = 0;
+        while (!unequal.isEmpty()) {
+            LockSupport.parkNanos(PAUSE.toNanos());
+            for (Long piece : List.copyOf(unequal.keySet())) {
+                goOn.check();
+                List<Look> looks = Objects.requireNonNull(unequal.get(piece));
+                looks.addAll(look(other, group, volume, piece, 1));
+                Verdict verdict = ComparisonRules.verdict(volume.mode(), looks);
+                if (verdict == Verdict.DIFFERENT) {
+                    different.add(piece * Mirror.PIECE);
+                }
+                restless += verdict == Verdict.RESTLESS ? 1 : 0;
+                if (verdict != Verdict.LOOK_AGAIN) {
+                    unequal.remove(piece);
+                }
+            }
+        }
+        return restless;
+    }
+
+    private List<Look> look(String other, GroupDefinition group, Volume volume, long first, int count)
+            throws HostException {
+        List<Long> here = sums.of(group.name(), volume, first, count, Call.within(LIMIT));
+        List<Long> there = peer.need(other, group.name(), volume, first, count);
+        if (here.size() != there.size()) {
+            throw new HostException("the replicas of volume " + volume.name() + " differ in size");
+        }
+        List<Look> looks = new ArrayList<>();
+        for (int i = 0; i < here.size(); i++) {
+            looks.add(new Look(here.get(i), there.get(i)));
+        }
+        return looks;
+    }
+}

@@ -1,0 +1,196 @@
+package sfo.agent.journal;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.zip.CRC32C;
+import sfo.ops.exec.Durable;
+
+/**
+ * A LevelDB log file, which holds the writes since the last table. LevelDB's own repair does not verify its
+ * checksums and so accepts a partly written or altered event. This class removes such events first.
+ *
+ * <p>The file consists of 32 KiB blocks of fragments: checksum, length, type (full, first, middle, last) and data. The
+ * rest of a block is zeros if it is too small for a header or was never written.
+ */
+final class JournalLog {
+    private static final int BLOCK = 32 << 10;
+    private static final int HEADER = 7;
+    private static final byte WHOLE = 1;
+    private static final byte FIRST = 2;
+    private static final byte MIDDLE = 3;
+    private static final byte LAST = 4;
+
+    /** A part of a record, as the log has it. */
+    private record Fragment(int at, int length, byte kind, boolean good) {
+        int end() {
+            return at + HEADER + length;
+        }
+
+        boolean goesOn() {
+            return good && (kind == FIRST || kind == MIDDLE);
+        }
+    }
+
+    private JournalLog() {}
+
+    /** Leaves only the records that are whole and as they were written, in their order.*/
+    static void keepWhatIsGood(Path log) throws IOException {
+        List<byte[]> good = new ArrayList<>();
+        boolean all = read(Files.readAllBytes(log), good);
+        if (!all) {
+            Durable.write(log, written(good));
+        }
+    }
+
+    /**
+     * Takes away the last record if its writer was killed in the middle of it, and so told nobody that it is stored: its end is
+     * missing. One that is all there, and altered, is left: that one was lost.
+     *
+     * @return whether there was one
+     */
+    static boolean dropUnfinished(Path log) throws IOException {
+        byte[] bytes = Files.readAllBytes(log);
+        List<Fragment> all = fragments(bytes);
+        int first = all.size() - 1;
+        if (first < 0 || !(all.get(first).goesOn() || isTorn(bytes, all.get(first)))) {
+            return false;
+        }
+        while (first > 0 && all.get(first - 1).goesOn()) {
+            first--;
+        }
+        Durable.write(log, Arrays.copyOf(bytes, all.get(first).at()));
+        return true;
+    }
+
+    /** Whether it ends before it says, and nothing that was ever whole is in what there is of it. */
+    private static boolean isTorn(byte[] bytes, Fragment last) {
+        int written = bytes.length;
+        while (written > last.at() && bytes[written - 1] == 0) {
+            written--;
+        }
+        if (last.good() || last.end() <= written) {
+            return false;
+        }
+        // the checksum is not of the length: with an altered one, it still tells where the fragment ends
+        CRC32C crc = new CRC32C();
+        for (int i = last.at() + 6; i < written; i++) {
+            crc.update(bytes[i]);
+            if (log(bytes).getInt(last.at()) == masked(crc)) {
+                return false;
+            }
+        }
+        // one with garbage for a length seems to reach over those that follow
+        for (int at = last.at() + 1; at + HEADER < written; at++) {
+            int length = length(bytes, at);
+            if (length > 0 && at + HEADER + length <= written && isGood(bytes, at, length)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static List<Fragment> fragments(byte[] bytes) {
+        List<Fragment> all = new ArrayList<>();
+        for (int block = 0; block < bytes.length; block += BLOCK) {
+            int end = Math.min(block + BLOCK, bytes.length);
+            int at = block;
+            while (at + HEADER <= end && !isZeros(bytes, at)) {
+                int length = length(bytes, at);
+                boolean fits = at + HEADER + length <= end;
+                all.add(new Fragment(at, length, bytes[at + 6], fits && isGood(bytes, at, length)));
+                // where the next one begins is only known if this one's length is
+                at = fits ? at + HEADER + length : end;
+            }
+            if (at < end && at + HEADER > end && end < block + BLOCK) {
+                all.add(new Fragment(at, 0, (byte) 0, false)); // the file ends in a header
+            }
+        }
+        return all;
+    }
+
+    private static ByteBuffer log(byte[] bytes) {
+        return ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
+    }
+
+    private static boolean isZeros(byte[] bytes, int at) {
+        return length(bytes, at) == 0 && bytes[at + 6] == 0;
+    }
+
+    /** Of what a fragment holds. */
+    private static int length(byte[] bytes, int at) {
+        return Short.toUnsignedInt(log(bytes).getShort(at + 4));
+    }
+
+    private static boolean isGood(byte[] bytes, int at, int length) {
+        return log(bytes).getInt(at) == checksum(bytes, at + 6, 1 + length);
+    }
+
+    /** @return whether all of it is good */
+    private static boolean read(byte[] bytes, List<byte[]> good) {
+        boolean all = true;
+        ByteArrayOutputStream begun = new ByteArrayOutputStream();
+        boolean open = false;
+        for (Fragment one : fragments(bytes)) {
+            if (!one.good()) {
+                all = false;
+                open = false;
+                continue;
+            }
+            if (one.kind() == WHOLE || one.kind() == FIRST) {
+                all &= !open;
+                begun.reset();
+                open = true;
+            }
+            all &= open;
+            begun.write(bytes, one.at() + HEADER, one.length());
+            if (open && !one.goesOn()) {
+                good.add(begun.toByteArray());
+                open = false;
+            }
+        }
+        return all && !open;
+    }
+
+    private static byte[] written(List<byte[]> records) {
+        ByteArrayOutputStream log = new ByteArrayOutputStream();
+        for (byte[] bytes : records) {
+            int from = 0;
+            do {
+                int room = BLOCK - log.size() % BLOCK;
+                if (room < HEADER) {
+                    log.write(new byte[room], 0, room);
+                    room = BLOCK;
+                }
+                int length = Math.min(bytes.length - from, room - HEADER);
+                boolean last = from + length == bytes.length;
+                byte kind = from == 0 ? (last ? WHOLE : FIRST) : last ? LAST : MIDDLE;
+                byte[] fragment = new byte[HEADER + length];
+                ByteBuffer header = ByteBuffer.wrap(fragment).order(ByteOrder.LITTLE_ENDIAN);
+                header.putShort(4, (short) length).put(6, kind);
+                System.arraycopy(bytes, from, fragment, HEADER, length);
+                header.putInt(0, checksum(fragment, 6, 1 + length));
+                log.write(fragment, 0, fragment.length);
+                from += length;
+            } while (from < bytes.length);
+        }
+        return log.toByteArray();
+    }
+
+    private static int checksum(byte[] bytes, int from, int length) {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes, from, length);
+        return masked(crc);
+    }
+
+    /** As LevelDB stores it. */
+    private static int masked(CRC32C crc) {
+        return Integer.rotateRight((int) crc.getValue(), 15) + 0xa282ead8;
+    }
+}

@@ -1,0 +1,215 @@
+package sfo.agent.lab;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import sfo.agent.tls.Keys;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.embedded.EmbeddedClient;
+import sfo.ops.embedded.World;
+import sfo.ops.exec.Exec;
+import sfo.protocol.model.Share;
+
+/**
+ * A lab on the embedded adapters. Each appliance is a directory of one simulated world, and each agent is a separate
+ * process. Needs no privileges.
+ */
+public final class EmbeddedLab implements Lab {
+    private final LabDirectory folder;
+    private final Programs programs;
+    private final World world;
+    private final Map<String, Process> agents = new HashMap<>();
+    private boolean closed;
+
+    private EmbeddedLab(LabDirectory folder) throws IOException {
+        this.folder = folder;
+        this.programs = Programs.in(folder.path());
+        this.world = World.at(folder.resolve("world"));
+    }
+
+    /**
+     * Makes the world, and each appliance's keys and settings; no appliance has power yet.
+     *
+     * @param keep leaves the folder there when it is closed
+     */
+    public static EmbeddedLab make(boolean keep) throws IOException {
+        LabDirectory folder = LabDirectory.make(keep);
+        try {
+            EmbeddedLab lab = new EmbeddedLab(folder);
+            Keys.make(folder.resolve("keys"), APPLIANCES);
+            String network = loopbackNetwork();
+            AgentFiles.At a = new AgentFiles.At(network + 11, 7800, 7801, "10.78.0.11");
+            AgentFiles.At b = new AgentFiles.At(network + 12, 7800, 7801, "10.78.0.12");
+            Optional<Path> world = Optional.of(lab.world.root());
+            lab.files("a").write(a, "b", b, folder.resolve("keys"), world);
+            lab.files("b").write(b, "a", a, folder.resolve("keys"), world);
+            return lab;
+        } catch (IOException | RuntimeException e) {
+            folder.close();
+            throw e;
+        }
+    }
+
+    /** A random prefix {@code 127.x.y.}, so that concurrent labs can use the same fixed ports. */
+    public static String loopbackNetwork() {
+        ThreadLocalRandom random = ThreadLocalRandom.current();
+        return "127." + random.nextInt(2, 255) + "." + random.nextInt(1, 255) + ".";
+    }
+
+    private AgentFiles files(String appliance) {
+        if (!APPLIANCES.contains(appliance)) {
+            throw new IllegalArgumentException("appliance \"" + appliance + "\": expected one of " + APPLIANCES);
+        }
+        Path home = folder.resolve(appliance);
+        return new AgentFiles(appliance, home, home.resolve("run"));
+    }
+
+    @Override
+    public Path folder() {
+        return folder.path();
+    }
+
+    /** Power, cables, and who answers on the wire. */
+    public World world() {
+        return world;
+    }
+
+    @Override
+    public String nic() {
+        return "eth0";
+    }
+
+    @Override
+    public synchronized void powerOn(String appliance) throws IOException {
+        if (world.power(appliance).on()) {
+            throw new IllegalStateException("appliance " + appliance + " is already powered on");
+        }
+        startAgent(appliance);
+    }
+
+    @Override
+    public synchronized void cutPower(String appliance) throws IOException {
+        world.cutPower(appliance);
+        killAgent(appliance);
+    }
+
+    @Override
+    public synchronized void startAgent(String appliance) throws IOException {
+        if (agentRuns(appliance)) {
+            throw new IllegalStateException("the agent of " + appliance + " is already running");
+        }
+        AgentFiles files = files(appliance);
+        List<String> argv = programs.agent(Programs.TETHERED_AGENT, files.settings(), files.temporary());
+        Process agent = Programs.start(argv, Map.of(), files.log());
+        folder.owns(agent.toHandle());
+        agents.put(appliance, agent);
+    }
+
+    @Override
+    public synchronized void killAgent(String appliance) throws IOException {
+        Process agent = agents.get(appliance);
+        if (agent == null) {
+            throw new IllegalStateException("the agent of " + appliance + " was never started");
+        }
+        agent.destroyForcibly();
+        try {
+            if (!agent.waitFor(10, TimeUnit.SECONDS)) {
+                throw new IOException("the agent of " + appliance + " (process " + agent.pid() + ") cannot be killed");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted while the agent of " + appliance + " was being killed", e);
+        }
+    }
+
+    @Override
+    public synchronized boolean agentRuns(String appliance) {
+        Process agent = agents.get(appliance);
+        return agent != null && agent.isAlive();
+    }
+
+    @Override
+    public Exec.Output sfo(String appliance, Duration limit, List<String> words) throws IOException {
+        try {
+            return new Exec()
+                    .run(Call.within(limit), programs.client(files(appliance).socket(), words), "");
+        } catch (HostException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    @Override
+    public Path socket(String appliance) {
+        return files(appliance).socket();
+    }
+
+    @Override
+    public List<Workload> clients() {
+        return List.of(
+                new EmbeddedHandle("NFS, file open since before", Share.Protocol.NFS, "n"),
+                new EmbeddedHandle("SMB, file open since before", Share.Protocol.SMB, "s"));
+    }
+
+    private final class EmbeddedHandle extends RecordWriter {
+        private final EmbeddedClient.Handle handle;
+
+        EmbeddedHandle(String name, Share.Protocol protocol, String share) {
+            super(name, PACE);
+            this.handle = new EmbeddedClient(world).open(ADDRESS, protocol, share, "records-" + share);
+        }
+
+        @Override
+        void open() {
+            // the handle asks who answers at each read and write
+        }
+
+        @Override
+        void write(long offset, byte[] record) throws IOException {
+            handle.write(offset, record);
+        }
+
+        @Override
+        byte[] read(long offset, int length) throws IOException {
+            return handle.read(offset, length);
+        }
+
+        @Override
+        byte[] readAll() throws IOException {
+            return handle.readAll();
+        }
+
+        @Override
+        public void close() {
+            stop();
+        }
+    }
+
+    @Override
+    public NavigableMap<String, NavigableSet<String>> dump(String appliance) throws IOException {
+        return HostDump.ofFolder(world.appliance(appliance));
+    }
+
+    @Override
+    public Path log(String appliance) {
+        return files(appliance).log();
+    }
+
+    @Override
+    public synchronized void close() {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        agents.values().forEach(Process::destroyForcibly);
+        folder.close();
+    }
+}

@@ -1,0 +1,43 @@
+package sfo.agent.operations.local;
+
+import sfo.agent.group.GroupsPart;
+import sfo.agent.operations.ApplianceOperations;
+import sfo.agent.operations.BackupOperations;
+import sfo.agent.operations.FailoverOperations;
+import sfo.agent.operations.GroupOperations;
+import sfo.agent.operations.Operations;
+import sfo.agent.operations.ServiceOperations;
+import sfo.agent.operations.ShareOperations;
+import sfo.agent.operations.TargetOperations;
+import sfo.agent.operations.VolumeOperations;
+import sfo.agent.runtime.AgentContext;
+
+/** The operations of a running agent. */
+public record LocalOperations(
+        ApplianceOperations appliance,
+        GroupOperations groups,
+        FailoverOperations failovers,
+        VolumeOperations volumes,
+        ShareOperations shares,
+        TargetOperations targets,
+        ServiceOperations services,
+        BackupOperations backups)
+        implements Operations {
+    public static Operations of(AgentContext agent, GroupsPart part) {
+        GroupAccess access = new GroupAccess(agent, part);
+        HealthChecks health = new HealthChecks(part, access);
+        Discovery discovery = new Discovery(part.runner(), access);
+        LocalAppliance appliance = new LocalAppliance(agent, part, access, health, discovery);
+        LocalVolumes volumes = new LocalVolumes(agent, part, access);
+        LocalShares shares = new LocalShares(part, access);
+        return new LocalOperations(
+                appliance,
+                new LocalGroups(part, access, new MemberChanges(access, volumes)),
+                new LocalFailovers(agent, part, access, health, discovery),
+                volumes,
+                shares,
+                new LocalTargets(part, access),
+                new LocalServices(part, access, appliance),
+                new LocalBackups(agent, part, access, health, shares));
+    }
+}

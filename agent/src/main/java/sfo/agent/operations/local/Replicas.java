@@ -1,0 +1,145 @@
+package sfo.agent.operations.local;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import sfo.agent.group.Groups;
+import sfo.agent.group.GroupsPart;
+import sfo.agent.group.ReplicaRequests;
+import sfo.agent.rules.readiness.Prerequisites;
+import sfo.agent.rules.readiness.ReplicaRules;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.Feature;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.Volume;
+import sfo.protocol.peer.MirrorMessage;
+import sfo.protocol.peer.MirrorMessage.PrepareReplica.Action;
+
+/** Checks, creates and discards the backings of volumes, on this appliance and on peers. */
+final class Replicas {
+    private static final Duration PEER = Duration.ofSeconds(10);
+
+    private final GroupsPart part;
+    private final GroupAccess access;
+
+    Replicas(GroupsPart part, GroupAccess access) {
+        this.part = part;
+        this.access = access;
+    }
+
+    /** Runs {@code next} if every member's backing may be used. No disk is wiped before all have been checked. */
+    CompletionStage<Answer> ifUsable(
+            String group,
+            List<String> members,
+            List<Volume> volumes,
+            boolean wipe,
+            Supplier<CompletionStage<Answer>> next) {
+        return access.survey(members).thenCompose(surveys -> {
+            List<String> older = older(surveys);
+            List<Reason> upgrades = older.stream()
+                    .filter(member -> volumes.stream().anyMatch(volume -> ReplicaRules.needsSafeguards(volume, member)))
+                    .map(member -> new Reason(
+                            Prerequisites.UPGRADE_NEEDED,
+                            Weight.BLOCKS,
+                            "the agent on " + member
+                                    + " is an older release, which neither checks a disk for data nor guards an asynchronous mirror",
+                            "upgrade the agent on " + member))
+                    .toList();
+            if (!upgrades.isEmpty()) {
+                return completedFuture(refused(upgrades));
+            }
+            List<String> asked =
+                    members.stream().filter(member -> !older.contains(member)).toList();
+            return prepare(group, asked, volumes, wipe ? Action.CHECK_FOR_WIPE : Action.CHECK)
+                    .thenCompose(faults -> {
+                        if (!faults.isEmpty()) {
+                            return completedFuture(refused(faults.stream()
+                                    .map(fault -> new Reason(
+                                            "BACKING-UNUSABLE",
+                                            Weight.BLOCKS,
+                                            fault,
+                                            "fix the cause, or choose another disk with --backing"))
+                                    .toList()));
+                        }
+                        return prepare(group, wipe ? asked : List.of(), volumes, Action.WIPE)
+                                .thenCompose(failed -> failed.isEmpty()
+                                        ? next.get()
+                                        : completedFuture(Answer.of(
+                                                ExitCode.NEEDS_ATTENTION,
+                                                "Failed to wipe some disks: " + String.join("; ", failed))));
+                    });
+        });
+    }
+
+    private static List<String> older(List<Views.SurveyView> surveys) {
+        return surveys.stream()
+                .filter(survey -> !survey.supports(Feature.BACKING_CHECKS))
+                .map(Views.SurveyView::appliance)
+                .toList();
+    }
+
+    private static Answer refused(List<Reason> reasons) {
+        return Answer.refused("The backing storage cannot be used. No changes were made.", reasons);
+    }
+
+    /** Fails with the reasons of all members that refuse. */
+    CompletionStage<Void> create(String group, List<String> members, List<Volume> volumes) {
+        return askAll(members, volumes, volume -> new MirrorMessage.CreateReplica(access.self(), group, volume))
+                .thenAccept(faults -> {
+                    if (!faults.isEmpty()) {
+                        throw new IllegalStateException(String.join("; ", faults));
+                    }
+                });
+    }
+
+    /** Removes what a failed creation left behind, and lists what could not be removed. */
+    CompletionStage<List<String>> discard(String group, List<String> members, List<Volume> volumes) {
+        return prepare(group, members, volumes, Action.DISCARD);
+    }
+
+    private CompletionStage<List<String>> prepare(
+            String group, List<String> members, List<Volume> volumes, Action action) {
+        return askAll(
+                members, volumes, volume -> new MirrorMessage.PrepareReplica(access.self(), group, volume, action));
+    }
+
+    private CompletionStage<List<String>> askAll(
+            List<String> members, List<Volume> volumes, Function<Volume, MirrorMessage> request) {
+        List<CompletableFuture<Optional<String>>> all = members.stream()
+                .flatMap(member -> volumes.stream()
+                        .map(volume -> ask(member, volume, request.apply(volume))
+                                .thenApply(fault -> fault.map(why -> member + ": " + why))))
+                .toList();
+        return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
+                .thenApply(done ->
+                        all.stream().flatMap(reply -> reply.join().stream()).toList());
+    }
+
+    private CompletableFuture<Optional<String>> ask(String member, Volume volume, MirrorMessage request) {
+        if (member.equals(access.self())) {
+            return part.runner()
+                    .blocking(() -> {
+                        ReplicaRequests.carryOut(part.host().mirror(), request);
+                        return Optional.<String>empty();
+                    })
+                    .exceptionally(e -> Optional.of(String.valueOf(e.getMessage())))
+                    .toCompletableFuture();
+        }
+        CompletableFuture<Optional<String>> reply = new CompletableFuture<>();
+        part.registry().tell(new Groups.AskReplica(member, volume, request, reply));
+        return reply.completeOnTimeout(
+                Optional.of("the agent did not respond within " + PEER.toSeconds() + " s"),
+                PEER.toMillis(),
+                TimeUnit.MILLISECONDS);
+    }
+}

@@ -1,0 +1,318 @@
+package sfo.agent.rules.definition;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.AutoService;
+import sfo.protocol.model.AutoService.Retention;
+import sfo.protocol.model.AutoService.Selection;
+import sfo.protocol.model.Destination;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ServiceHistory;
+import sfo.protocol.model.ServiceRun;
+import sfo.protocol.model.ServiceRun.Outcome;
+import sfo.protocol.model.Volume;
+import sfo.protocol.model.Volume.FileSystem;
+import sfo.protocol.model.VolumeKind;
+
+/** Validates and changes a group's auto-services, and decides which snapshots and files a run acts on. */
+public final class AutoRules {
+    /** They take snapshots, too. */
+    private static final List<FileSystem> OWN_CHECKSUMS = List.of(FileSystem.BTRFS, FileSystem.ZFS);
+
+    /** Between those of two appliances, before one is taken to be wrong. */
+    private static final Duration CLOCKS_DIFFER = Duration.ofMinutes(5);
+
+    private AutoRules() {}
+
+    // --- definitions
+
+    /** @throws Invalid if it makes no sense in this group */
+    public static GroupDefinition with(GroupDefinition d, AutoService made) {
+        if (d.service(made.name()).isPresent()) {
+            throw new Invalid("auto-service", made.name(), "a name that group " + d.name() + " does not already use");
+        }
+        Volume volume = d.volume(made.volume()).orElseThrow(() -> DefinitionRules.noVolume(d, made.volume()));
+        List<FileSystem> able = able(made, volume);
+        if (!able.contains(volume.fileSystem())) {
+            throw new Invalid(
+                    "volume",
+                    volume.name(),
+                    "a volume with " + able.stream().map(AutoRules::word).collect(Collectors.joining(" or "))
+                            + " for a " + word(made.kind()) + " service"
+                            + (made.destination().isEmpty() ? "" : " to " + made.destination()) + "; this volume has "
+                            + word(volume.fileSystem()) + " (sfo cdp create --fs "
+                            + word(able.get(0)) + ")");
+        }
+        if (Timetable.next(made.schedule(), made.zone(), made.since()).isEmpty()) {
+            throw new Invalid("schedule", made.schedule(), "a schedule that matches at least one future time");
+        }
+        List<AutoService> services = new ArrayList<>(d.services());
+        services.add(made);
+        return d.withServices(List.copyOf(services));
+    }
+
+    /** Whether its file system knows checksums of its data. */
+    public static boolean hasChecksums(Volume volume) {
+        return OWN_CHECKSUMS.contains(volume.fileSystem());
+    }
+
+    /** File systems that have what it takes; our own mirror takes snapshots of any. */
+    private static List<FileSystem> able(AutoService service, Volume volume) {
+        return switch (service.kind()) {
+            case SNAP -> volume.kind() instanceof VolumeKind.BuiltIn ? List.of(FileSystem.values()) : OWN_CHECKSUMS;
+            case SCRUB -> List.of(FileSystem.values());
+            case SYNC, TIER ->
+                switch (Destination.parse(service.destination()).kind()) {
+                    case ZFS -> List.of(FileSystem.ZFS);
+                    case BTRFS -> List.of(FileSystem.BTRFS);
+                    case FOLDER, SSH, DAEMON -> List.of(FileSystem.values());
+                };
+        };
+    }
+
+    public static GroupDefinition without(GroupDefinition d, String name) {
+        AutoService gone = need(d, name);
+        return d.withServices(d.services().stream().filter(s -> !s.equals(gone)).toList());
+    }
+
+    /** What was due before {@code now} is not run when it is enabled. The same if it is so already. */
+    public static GroupDefinition enabled(GroupDefinition d, String name, boolean enabled, Instant now) {
+        AutoService was = need(d, name);
+        return was.enabled() == enabled
+                ? d
+                : d.withServices(d.services().stream()
+                        .map(s -> s.equals(was) ? s.enabled(enabled, now) : s)
+                        .toList());
+    }
+
+    public static AutoService need(GroupDefinition d, String name) {
+        return d.service(name)
+                .orElseThrow(() -> new Invalid(
+                        "auto-service",
+                        name,
+                        d.services().isEmpty()
+                                ? "an auto-service of group " + d.name()
+                                        + ", which has none; to create one, run: sfo auto create"
+                                : "one of "
+                                        + d.services().stream()
+                                                .map(AutoService::name)
+                                                .collect(Collectors.joining(", "))));
+    }
+
+    private static String word(Enum<?> value) {
+        return value.name().toLowerCase(java.util.Locale.ROOT);
+    }
+
+    // --- what one does
+
+    /**
+     * {@code nightly-2026-11-22T030000.000Z}: later than those that are there, though a clock said otherwise when they were
+     * taken. What is kept, and where a sync goes on, is told by that order.
+     *
+     * @param names of all snapshots that are there, whoever made them
+     */
+    public static String snapshot(AutoService service, List<String> names, Instant at) {
+        Instant last = names.stream()
+                .flatMap(name -> service.took(name).stream())
+                .max(Comparator.naturalOrder())
+                .orElse(Instant.MIN);
+        return service.snapshotAt(last.isBefore(at) ? at : last.plusMillis(1));
+    }
+
+    /**
+     * Those of this service that its retention lets go; without one all but the last.
+     *
+     * @param names of all snapshots that are there, whoever made them
+     */
+    public static List<String> expired(AutoService service, List<String> names, Instant now) {
+        Map<Instant, String> own = new TreeMap<>(Comparator.reverseOrder());
+        names.forEach(name -> service.took(name).ifPresent(at -> own.put(at, name)));
+        int count = service.retention().equals(Retention.NONE)
+                ? 1
+                : service.retention().count();
+        int days = service.retention().days();
+        List<String> gone = new ArrayList<>();
+        int younger = 0;
+        for (Map.Entry<Instant, String> snapshot : own.entrySet()) {
+            boolean beyond = count > 0 && younger >= count;
+            boolean old =
+                    days > 0 && snapshot.getKey().plus(Duration.ofDays(days)).isBefore(now);
+            if (younger > 0 && (beyond || old)) {
+                gone.add(snapshot.getValue());
+            }
+            younger++;
+        }
+        return gone;
+    }
+
+    /** Those that this service made, oldest first. */
+    public static List<String> own(AutoService service, List<String> names) {
+        return names.stream()
+                .filter(name -> service.took(name).isPresent())
+                .sorted()
+                .toList();
+    }
+
+    /**
+     * The last snapshot that is on both sides; empty if nothing was ever sent.
+     *
+     * @param here those of the service on its volume
+     * @param there those of the service at its destination
+     * @throws Invalid if there are some at the destination, and none of them is here
+     */
+    public static Optional<String> common(AutoService service, List<String> here, List<String> there) {
+        Optional<String> last = here.stream().filter(there::contains).max(Comparator.naturalOrder());
+        if (last.isEmpty() && !there.isEmpty()) {
+            throw new Invalid(
+                    "destination",
+                    service.destination(),
+                    "a destination that has a snapshot in common with the volume, or no snapshots of " + service.name()
+                            + "; it has " + String.join(", ", there)
+                            + "; to send a new full copy, delete these snapshots at the destination (zfs destroy -r, btrfs subvolume delete)");
+        }
+        return last;
+    }
+
+    /**
+     * Whether a file is to move.
+     *
+     * @param path from the service's folder
+     */
+    public static boolean fits(Selection selection, String path, long bytes, Instant modified, Instant now) {
+        String what = selection.pattern().contains("/") ? path : path.substring(path.lastIndexOf('/') + 1);
+        return bytes >= selection.bytes()
+                && !modified.plus(Duration.ofDays(selection.days())).isAfter(now)
+                && (selection.pattern().isEmpty()
+                        || regex(selection.pattern()).matcher(what).matches());
+    }
+
+    private static Pattern regex(String pattern) {
+        String regex = pattern.chars()
+                .mapToObj(c -> c == '*' ? ".*" : c == '?' ? "." : Pattern.quote(String.valueOf((char) c)))
+                .collect(Collectors.joining());
+        return Pattern.compile(regex, Pattern.DOTALL);
+    }
+
+    // --- how one is
+
+    /**
+     * The appliance that its destination is on, if that does not answer.
+     *
+     * @param addresses of the other appliances: names and addresses of each
+     */
+    public static Optional<String> unseen(
+            AutoService service, Map<String, List<String>> addresses, Predicate<String> isSilent) {
+        Optional<String> host = service.destination().isEmpty()
+                ? Optional.empty()
+                : Destination.parse(service.destination()).host();
+        return host.flatMap(h -> addresses.entrySet().stream()
+                .filter(a -> a.getKey().equalsIgnoreCase(h) || a.getValue().contains(h))
+                .map(Map.Entry::getKey)
+                .filter(isSilent)
+                .findFirst());
+    }
+
+    /** When its last run began; a time to come was told by a clock that was wrong, and would stop it until then. */
+    public static Optional<Instant> lastStart(ServiceHistory history, Instant now) {
+        return history.last().map(ServiceRun::started).filter(at -> !at.isAfter(now.plus(CLOCKS_DIFFER)));
+    }
+
+    /**
+     * Why it does not run though it may be due.
+     *
+     * @param unseen as {@link #unseen} tells
+     */
+    public static Optional<Reason> suspended(String group, AutoService service, Optional<String> unseen) {
+        String disable = "sfo auto disable " + group + " " + service.name();
+        if (unseen.isPresent()) {
+            return Optional.of(suspended(
+                    service,
+                    "its destination is on " + unseen.get() + ", which is not responding",
+                    "bring " + unseen.get() + " back online, or run: " + disable));
+        }
+        try {
+            AutoService.zone(service.zone());
+            return Optional.empty();
+        } catch (Invalid e) {
+            return Optional.of(suspended(
+                    service,
+                    "its time zone, " + service.zone() + ", is unknown on this appliance",
+                    "upgrade Java, recreate the service with a different --zone, or run: " + disable));
+        }
+    }
+
+    private static Reason suspended(AutoService service, String why, String mend) {
+        return new Reason(
+                "AUTO-SUSPENDED",
+                Reason.Weight.WARNS,
+                "auto-service " + service.name() + " is suspended: " + why,
+                mend);
+    }
+
+    /** What is known of its runs can't be read. */
+    public static Reason unread(String group, AutoService service, String trouble) {
+        return new Reason(
+                "AUTO-NOT-RESUMED",
+                Reason.Weight.WARNS,
+                "auto-service " + service.name() + " has not resumed: " + trouble,
+                "for the cause, run: sfo history " + group + "; after fixing it, run: sfo auto disable " + group + " "
+                        + service.name() + "; then enable the service again");
+    }
+
+    /** What is wrong with it now, for {@code sfo status}. */
+    public static Optional<Reason> wrong(
+            String group, AutoService service, ServiceHistory history, Optional<String> unseen) {
+        Optional<Reason> suspended = suspended(group, service, unseen);
+        if (service.enabled() && suspended.isPresent()) {
+            return suspended;
+        }
+        Optional<ServiceRun> ended = history.runs().stream()
+                .filter(r -> r.outcome() != Outcome.RUNNING)
+                .findFirst();
+        return ended.filter(r -> r.outcome() == Outcome.FAILED)
+                .map(r -> new Reason(
+                        "AUTO-FAILED",
+                        Reason.Weight.WARNS,
+                        "auto-service " + service.name() + " failed at " + r.started() + ": " + r.text(),
+                        "for details, run: sfo auto show " + group + " " + service.name()
+                                + "; after fixing the cause, run: sfo auto run " + group + " " + service.name()));
+    }
+
+    /** A service whose runs are not known here, or not yet. */
+    public static Views.ServiceView unknown(String group, AutoService service, Views.ServiceState state) {
+        return new Views.ServiceView(group, service, state, Optional.empty(), List.of());
+    }
+
+    public static Views.ServiceView view(Timetable.Entry entry, ServiceHistory history) {
+        Views.ServiceState state = entry.running()
+                ? Views.ServiceState.RUNNING
+                : !entry.service().enabled()
+                        ? Views.ServiceState.DISABLED
+                        : entry.suspended() ? Views.ServiceState.SUSPENDED : Views.ServiceState.WAITING;
+        return new Views.ServiceView(entry.group(), entry.service(), state, entry.due(), history.runs());
+    }
+
+    /** Why {@code name} may not run now, though an operator wants it. */
+    public static Optional<String> busy(List<Timetable.Entry> entries, Timetable.Entry wanted) {
+        return entries.stream()
+                .filter(e -> e.running()
+                        && e.group().equals(wanted.group())
+                        && e.service().volume().equals(wanted.service().volume()))
+                .findFirst()
+                .map(e -> "auto-service " + e.service().name() + " is running on volume "
+                        + e.service().volume()
+                        + "; only one service runs on a volume at a time, so try again when it has finished");
+    }
+}

@@ -1,0 +1,570 @@
+package sfo.agent.rules.definition;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import sfo.agent.rules.readiness.Prerequisites;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.AutoService;
+import sfo.protocol.model.Cidr;
+import sfo.protocol.model.Domain;
+import sfo.protocol.model.FailoverInterface;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.IscsiTarget;
+import sfo.protocol.model.KernelServer;
+import sfo.protocol.model.MacChoice;
+import sfo.protocol.model.Nic;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Share;
+import sfo.protocol.model.Terms;
+import sfo.protocol.model.Volume;
+import sfo.protocol.model.VolumeKind;
+import sfo.protocol.plan.Resource;
+
+/** Validates and changes group definitions. An invalid change throws {@link Invalid}. */
+public final class DefinitionRules {
+    private static final int FIRST_PORT = 10_809;
+
+    private DefinitionRules() {}
+
+    /** What speaks against a new group: silent members, missing NICs and tools. */
+    public static List<String> flaws(GroupDefinition group, List<Views.SurveyView> surveys) {
+        List<String> flaws = new ArrayList<>();
+        for (String member : group.members()) {
+            surveys.stream()
+                    .filter(s -> s.appliance().equals(member))
+                    .findFirst()
+                    .ifPresentOrElse(s -> flaws.addAll(flaws(group, s)), () -> silent(member, surveys, flaws));
+        }
+        group.witnesses().forEach(witness -> silent(witness, surveys, flaws));
+        surveys.forEach(survey -> strangers(group, survey, flaws));
+        if (!group.witnesses().isEmpty()) {
+            surveys.forEach(survey -> older(survey, flaws));
+        }
+        return flaws;
+    }
+
+    /** An older agent names no peers; it would count votes by the members alone. */
+    private static void older(Views.SurveyView survey, List<String> flaws) {
+        if (survey.peers().isEmpty()) {
+            flaws.add("the agent on " + survey.appliance() + " is too old for these quorum settings; upgrade it first");
+        }
+    }
+
+    private static void silent(String appliance, List<Views.SurveyView> surveys, List<String> flaws) {
+        if (surveys.stream().noneMatch(s -> s.appliance().equals(appliance))) {
+            flaws.add(appliance + " is not responding; check that its agent is running");
+        }
+    }
+
+    /** Those who vote talk to one another. */
+    private static void strangers(GroupDefinition group, Views.SurveyView survey, List<String> flaws) {
+        for (String voter : group.voters()) {
+            boolean known = survey.peers().isEmpty()
+                    || survey.peers().contains(voter)
+                    || survey.appliance().equals(voter);
+            if (!known) {
+                flaws.add(survey.appliance() + " does not have " + voter + " as a peer; add " + voter
+                        + " to sfo.peers in the settings of " + survey.appliance());
+            }
+        }
+    }
+
+    /** What keeps one appliance from being a member. */
+    public static List<String> flaws(GroupDefinition group, Views.SurveyView survey) {
+        List<String> flaws = new ArrayList<>();
+        if (survey.witness()) {
+            flaws.add(survey.appliance() + " is a witness; specify it with --witness instead of --member");
+            return flaws;
+        }
+        for (FailoverInterface slot : group.interfaces()) {
+            Nic nic = slot.nics().get(survey.appliance());
+            if (nic == null) {
+                flaws.add("no NIC of " + survey.appliance() + " is specified for " + slot.slot());
+                continue;
+            }
+            survey.nics().stream()
+                    .filter(n -> n.device().equals(nic.device()))
+                    .findFirst()
+                    .ifPresentOrElse(
+                            n -> {
+                                if (!n.portOf().isEmpty()) {
+                                    flaws.add("NIC " + nic.device() + " of " + survey.appliance() + " is a port of "
+                                            + n.portOf() + ": use " + n.portOf() + " instead");
+                                } else if (nic.use() == Nic.Use.SPARE
+                                        && !n.use().equals("free")) {
+                                    flaws.add("NIC " + nic.device() + " of " + survey.appliance()
+                                            + " cannot be used as a spare NIC: " + n.use());
+                                }
+                            },
+                            () -> flaws.add("no NIC \"" + nic.device() + "\" on " + survey.appliance()
+                                    + ": expected one of "
+                                    + survey.nics().stream()
+                                            .map(Views.NicView::device)
+                                            .collect(Collectors.joining(", "))));
+        }
+        Prerequisites.toJoin(group, survey).forEach(reason -> flaws.add(withRemedy(reason)));
+        return flaws;
+    }
+
+    private static String withRemedy(Reason reason) {
+        return reason.text() + " (" + reason.mend() + ")";
+    }
+
+    /**
+     * Served by the kernel of whoever holds it, or by a program again. Not while anything is served that way: what one
+     * server calls a file, the other does not know, and clients would have to begin anew.
+     */
+    public static GroupDefinition byKernel(GroupDefinition d, KernelServer server, boolean wanted) {
+        List<String> served = server == KernelServer.NFS
+                ? d.shares().stream()
+                        .filter(share -> share.protocol() == Share.Protocol.NFS)
+                        .map(Share::name)
+                        .toList()
+                : d.targets().stream().map(IscsiTarget::name).toList();
+        if (d.byKernel().contains(server) != wanted && !served.isEmpty()) {
+            throw new Invalid(
+                    "kernel server",
+                    server.word(),
+                    "a protocol that group " + d.name() + " does not serve yet; to change the server, first remove "
+                            + String.join(", ", served));
+        }
+        if (wanted
+                && server == KernelServer.ISCSI
+                && d.interfaces().stream()
+                        .flatMap(slot -> slot.addresses().stream())
+                        .allMatch(Cidr::isV6)) {
+            throw new Invalid(
+                    "kernel server", server.word(), "a group with an IPv4 address for the server to listen on");
+        }
+        Set<KernelServer> servers = new TreeSet<>(d.byKernel());
+        boolean changed = wanted ? servers.add(server) : servers.remove(server);
+        return changed ? d.withByKernel(List.copyOf(servers)) : d;
+    }
+
+    /** A member of that domain; one that is already may join again, for other name servers or a new machine account. */
+    public static GroupDefinition withDomain(GroupDefinition d, Domain domain) {
+        if (d.volumes().isEmpty()) {
+            throw new Invalid(
+                    "group",
+                    d.name(),
+                    "a group with a volume to store the machine account; to create one, run: sfo cdp create");
+        }
+        String realm = d.domain().orElse(domain).realm();
+        if (!realm.equals(domain.realm())) {
+            throw new Invalid(
+                    "realm",
+                    domain.realm(),
+                    realm + ", which the group has joined; to change domains, first run: sfo domain leave " + d.name());
+        }
+        return d.withDomain(Optional.of(domain));
+    }
+
+    public static GroupDefinition withoutDomain(GroupDefinition d) {
+        if (d.domain().isEmpty()) {
+            throw new Invalid("group", d.name(), "a group that has joined a domain; to join one, run: sfo domain join");
+        }
+        return d.withDomain(Optional.empty());
+    }
+
+    private static boolean isForLease(Views.PluginView plugin) {
+        return plugin.name().equals(Resource.IsolationLease.class.getSimpleName());
+    }
+
+    public static GroupDefinition withMac(GroupDefinition d, String slot, MacChoice mac) {
+        if (d.interfaces().stream().noneMatch(i -> i.slot().equals(slot))) {
+            throw new Invalid("interface", slot, "one of " + slots(d));
+        }
+        List<FailoverInterface> interfaces = d.interfaces().stream()
+                .map(i -> i.slot().equals(slot)
+                        ? new FailoverInterface(i.slot(), i.addresses(), mac, i.gateways(), i.routes(), i.nics())
+                        : i)
+                .toList();
+        return d.withInterfaces(interfaces);
+    }
+
+    /** On its way to what is asked for. */
+    public static GroupDefinition withTerms(GroupDefinition d, Requests.TermsChange c) {
+        Set<String> witnesses = new TreeSet<>(d.witnesses());
+        for (String more : c.more()) {
+            if (d.members().contains(more)) {
+                throw new Invalid("witness", more, "an appliance that is not a member; members already vote");
+            }
+            witnesses.add(more);
+        }
+        for (String fewer : c.fewer()) {
+            if (!witnesses.remove(fewer)) {
+                throw new Invalid(
+                        "witness",
+                        fewer,
+                        d.witnesses().isEmpty()
+                                ? "a witness of group " + d.name() + ", which has none"
+                                : "one of " + String.join(", ", d.witnesses()));
+            }
+        }
+        return d.towards(new Terms(
+                d.home(), d.members(), List.copyOf(witnesses), c.lease().orElse(d.lease())));
+    }
+
+    /**
+     * What speaks against changed terms: new witnesses that are silent or not known, agents too old to know of terms, tools for
+     * a lease. Who is to vote no more is not asked.
+     */
+    public static List<String> flawsOfTerms(
+            GroupDefinition before, GroupDefinition after, List<Views.SurveyView> surveys) {
+        List<String> flaws = new ArrayList<>();
+        after.witnesses().stream()
+                .filter(witness -> !before.hasVoter(witness))
+                .forEach(witness -> silent(witness, surveys, flaws));
+        for (Views.SurveyView survey : surveys) {
+            older(survey, flaws);
+            if (after.members().contains(survey.appliance()) && after.lease().isPresent()) {
+                Prerequisites.missing(survey, DefinitionRules::isForLease, Reason.Weight.BLOCKS)
+                        .ifPresent(reason -> flaws.add(withRemedy(reason)));
+            }
+            strangers(after.on(after.terms()), survey, flaws);
+        }
+        return flaws;
+    }
+
+    /**
+     * On its way to these members. Whoever replaces another one takes its place, also as the home.
+     *
+     * @param holder who serves the group: it cannot be taken out of it
+     */
+    public static GroupDefinition withMembers(GroupDefinition d, Requests.MembersChange c, String holder) {
+        List<String> members = new ArrayList<>(d.members());
+        c.in().ifPresent(in -> mayJoin(d, c, in));
+        if (c.out().isPresent()) {
+            String out = c.out().get();
+            mayLeave(d, out, holder);
+            members.replaceAll(member -> member.equals(out) ? c.in().orElse("") : member);
+            members.remove("");
+        } else {
+            members.addAll(c.in().stream().toList());
+        }
+        if (members.size() < 2) {
+            throw new Invalid(
+                    "members",
+                    String.join(", ", members),
+                    "at least two members; to replace the member, run: sfo group replace " + d.name() + " "
+                            + c.out().orElseThrow() + " NEW; to remove the group, run: sfo group destroy " + d.name());
+        }
+        String home = members.contains(d.home()) ? d.home() : c.in().orElse(holder);
+        return c.in().map(in -> joined(d, c, in)).orElse(d).towards(d.terms().of(home, List.copyOf(members)));
+    }
+
+    /** The same members. The one that is rebuilt keeps its NICs and backings unless others are given. */
+    public static GroupDefinition withRebuilt(GroupDefinition d, Requests.MembersChange c) {
+        String member = c.in().orElseThrow();
+        if (!d.members().contains(member)) {
+            throw new Invalid("member", member, "one of " + String.join(", ", d.members()));
+        }
+        needKnownParts(d, c);
+        return joined(d, c, member);
+    }
+
+    private static void mayJoin(GroupDefinition d, Requests.MembersChange c, String in) {
+        if (d.members().contains(in)) {
+            throw new Invalid(
+                    "member", in, "an appliance that is not already a member (" + String.join(", ", d.members()) + ")");
+        }
+        if (d.witnesses().contains(in)) {
+            throw new Invalid(
+                    "member",
+                    in,
+                    "an appliance that is not a witness; first run: sfo group set " + d.name() + " --no-witness " + in);
+        }
+        String mirrored = d.volumes().stream()
+                .filter(volume -> volume.kind().hasReplica())
+                .map(Volume::name)
+                .collect(Collectors.joining(", "));
+        if (c.out().isEmpty() && !mirrored.isEmpty()) {
+            throw new Invalid(
+                    "member",
+                    in,
+                    "no additional member, because a mirrored volume supports only two; group " + d.name() + " mirrors "
+                            + mirrored);
+        }
+        needKnownParts(d, c);
+    }
+
+    private static void needKnownParts(GroupDefinition d, Requests.MembersChange c) {
+        c.nics().keySet().stream()
+                .filter(slot -> d.interfaces().stream().noneMatch(i -> i.slot().equals(slot)))
+                .findFirst()
+                .ifPresent(slot -> {
+                    throw new Invalid("interface", slot, "one of " + slots(d));
+                });
+        c.backing().keySet().stream()
+                .filter(volume -> d.volume(volume).isEmpty())
+                .findFirst()
+                .ifPresent(volume -> {
+                    throw noVolume(d, volume);
+                });
+        for (Volume volume : d.volumes()) {
+            if (volume.common().isPresent() && c.backing().containsKey(volume.name())) {
+                throw new Invalid(
+                        "backing of " + volume.name(),
+                        c.backing().get(volume.name()),
+                        "no value, because the volume is on " + volume.common().get() + " on every member");
+            }
+        }
+    }
+
+    private static void mayLeave(GroupDefinition d, String out, String holder) {
+        if (!d.members().contains(out)) {
+            throw new Invalid("member", out, "one of " + String.join(", ", d.members()));
+        }
+        if (out.equals(holder)) {
+            throw new Invalid("member", out, "a standby; make another member the active appliance first");
+        }
+    }
+
+    /** Its NICs and replicas beside those of the others. */
+    private static GroupDefinition joined(GroupDefinition d, Requests.MembersChange c, String in) {
+        String like = c.out().orElse(d.home());
+        List<FailoverInterface> interfaces = d.interfaces().stream()
+                .map(i -> {
+                    Map<String, Nic> nics = new HashMap<>(i.nics());
+                    Optional.ofNullable(c.nics().getOrDefault(i.slot(), nics.get(like)))
+                            .ifPresent(nic -> nics.put(in, nic));
+                    return i.on(nics);
+                })
+                .toList();
+        List<Volume> volumes = d.volumes().stream()
+                .map(v -> {
+                    Map<String, String> backing = new HashMap<>(v.backing());
+                    backing.put(
+                            in,
+                            v.common()
+                                    .orElse(c.backing()
+                                            .getOrDefault(v.name(), c.rebuilds() ? backing.getOrDefault(in, "") : "")));
+                    return v.on(backing);
+                })
+                .toList();
+        return d.withInterfaces(interfaces).withVolumes(volumes);
+    }
+
+    /** What speaks against a changed membership: a new member that is silent, not known to the others, or lacks something. */
+    public static List<String> flawsOfMembers(
+            GroupDefinition before, GroupDefinition after, List<Views.SurveyView> surveys) {
+        List<String> flaws = new ArrayList<>();
+        for (String member : after.members()) {
+            if (!before.members().contains(member)) {
+                surveys.stream()
+                        .filter(s -> s.appliance().equals(member))
+                        .findFirst()
+                        .ifPresentOrElse(s -> flaws.addAll(flaws(after, s)), () -> silent(member, surveys, flaws));
+            }
+        }
+        surveys.forEach(survey -> older(survey, flaws));
+        surveys.forEach(survey -> strangers(after.on(after.terms()), survey, flaws));
+        return flaws;
+    }
+
+    private static String slots(GroupDefinition d) {
+        return d.interfaces().stream().map(FailoverInterface::slot).collect(Collectors.joining(", "));
+    }
+
+    public static GroupDefinition withShares(GroupDefinition d, List<Requests.NewShare> added) {
+        int id = d.shares().stream().mapToInt(Share::id).max().orElse(0);
+        List<Share> shares = new ArrayList<>(d.shares());
+        for (Requests.NewShare n : added) {
+            if (d.volume(n.volume()).isEmpty()) {
+                throw noVolume(d, n.volume());
+            }
+            if (find(shares, n.protocol(), n.name()) >= 0) {
+                throw new Invalid(n.protocol() + " share", n.name(), "a name that is not already in use");
+            }
+            shares.add(n.as(++id));
+        }
+        return d.withShares(List.copyOf(shares));
+    }
+
+    static Invalid noVolume(GroupDefinition d, String volume) {
+        return new Invalid(
+                "volume",
+                volume,
+                d.volumes().isEmpty()
+                        ? "a volume of group " + d.name() + ", which has none; to create one, run: sfo cdp create"
+                        : "one of " + d.volumes().stream().map(Volume::name).collect(Collectors.joining(", ")));
+    }
+
+    public static GroupDefinition withChanged(GroupDefinition d, Requests.ShareChange c) {
+        int at = need(d, c.protocol(), c.name());
+        Share s = d.shares().get(at);
+        Map<String, String> options = new HashMap<>(s.options());
+        options.putAll(c.options());
+        options.values().removeIf(String::isEmpty);
+        List<Share> shares = new ArrayList<>(d.shares());
+        shares.set(
+                at,
+                new Share(
+                        s.name(),
+                        s.protocol(),
+                        s.volume(),
+                        s.path(),
+                        c.readOnly().orElse(s.readOnly()),
+                        c.guest().orElse(s.guest()),
+                        c.clients().orElse(s.clients()),
+                        s.id(),
+                        options));
+        return d.withShares(List.copyOf(shares));
+    }
+
+    public static GroupDefinition withoutShare(GroupDefinition d, Share.Protocol protocol, String name) {
+        List<Share> shares = new ArrayList<>(d.shares());
+        shares.remove(need(d, protocol, name));
+        return d.withShares(List.copyOf(shares));
+    }
+
+    private static int need(GroupDefinition d, Share.Protocol protocol, String name) {
+        int at = find(d.shares(), protocol, name);
+        if (at < 0) {
+            throw new Invalid(
+                    protocol + " share",
+                    name,
+                    "one of "
+                            + d.shares().stream()
+                                    .filter(s -> s.protocol() == protocol)
+                                    .map(Share::name)
+                                    .collect(Collectors.joining(", ", "\"", "\"")));
+        }
+        return at;
+    }
+
+    private static int find(List<Share> shares, Share.Protocol protocol, String name) {
+        for (int i = 0; i < shares.size(); i++) {
+            Share share = shares.get(i);
+            // SMB knows no case
+            if (share.protocol() == protocol && share.name().equalsIgnoreCase(name)) {
+                return i;
+            }
+        }
+        return -1;
+    }
+
+    /** The new volume as it will be: backing where none is given. */
+    private static Volume volume(GroupDefinition d, Requests.NewVolume n, int port) {
+        if (d.volume(n.name()).isPresent()) {
+            throw new Invalid("volume", n.name(), "a name that is not already in use in group " + d.name());
+        }
+        boolean mirrored = VolumeKind.of(n.backing().values()).hasReplica();
+        if (mirrored && d.members().size() > 2) {
+            // the third would have no replica, and might be the home
+            throw new Invalid(
+                    "volume",
+                    n.name(),
+                    "a group of two members for a mirrored volume; group " + d.name() + " has "
+                            + d.members().size() + " members");
+        }
+        Map<String, String> backing = new HashMap<>();
+        for (String member : d.members()) {
+            backing.put(member, n.backing().getOrDefault(member, ""));
+        }
+        for (String named : n.backing().keySet()) {
+            if (!d.members().contains(named)) {
+                throw new Invalid("backing of", named, "a member: one of " + String.join(", ", d.members()));
+            }
+        }
+        return new Volume(n.name(), n.bytes(), n.fileSystem(), n.mode(), n.onLinkLoss(), port, backing);
+    }
+
+    public static GroupDefinition withVolume(GroupDefinition d, Volume volume) {
+        List<Volume> volumes = new ArrayList<>(d.volumes());
+        volumes.add(volume);
+        return d.withVolumes(List.copyOf(volumes));
+    }
+
+    /**
+     * The new volumes as they will be, each beside those before it.
+     *
+     * @param known all groups that are known, this one included: one appliance may have the replicas of several
+     */
+    public static List<Volume> volumes(
+            GroupDefinition d, Collection<GroupDefinition> known, List<Requests.NewVolume> asked) {
+        int port = known.stream()
+                .flatMap(group -> group.volumes().stream())
+                .mapToInt(Volume::port)
+                .max()
+                .orElse(FIRST_PORT - 1);
+        List<Volume> made = new ArrayList<>();
+        GroupDefinition sofar = d;
+        for (Requests.NewVolume n : asked) {
+            made.add(volume(sofar, n, ++port));
+            sofar = withVolume(sofar, made.get(made.size() - 1));
+        }
+        return made;
+    }
+
+    /** @param pattern by which they were found, to be remembered */
+    public static GroupDefinition withVolumes(GroupDefinition d, List<Volume> more, Optional<String> pattern) {
+        GroupDefinition changed = d;
+        for (Volume volume : more) {
+            changed = withVolume(changed, volume);
+        }
+        List<String> patterns = new ArrayList<>(d.patterns());
+        pattern.filter(p -> !patterns.contains(p)).ifPresent(patterns::add);
+        return patterns.equals(d.patterns()) ? changed : changed.withPatterns(List.copyOf(patterns));
+    }
+
+    /** What travels by it travels on. */
+    public static GroupDefinition withoutPattern(GroupDefinition d, String pattern) {
+        if (!d.patterns().contains(pattern)) {
+            throw new Invalid(
+                    "pattern",
+                    pattern,
+                    d.patterns().isEmpty()
+                            ? "a pattern of group " + d.name() + ", which has none"
+                            : "one of " + String.join(", ", d.patterns()));
+        }
+        return d.withPatterns(
+                d.patterns().stream().filter(p -> !p.equals(pattern)).toList());
+    }
+
+    public static GroupDefinition withoutVolume(GroupDefinition d, String volume) {
+        if (d.domain().isPresent() && d.volumes().get(0).name().equals(volume)) {
+            throw new Invalid(
+                    "volume",
+                    volume,
+                    "a volume that does not store the group's machine account; first run: sfo domain leave "
+                            + d.name());
+        }
+        List<String> shares = d.shares().stream()
+                .filter(s -> s.volume().equals(volume))
+                .map(s -> s.protocol() + " " + s.name())
+                .toList();
+        if (!shares.isEmpty()) {
+            throw new Invalid("volume", volume, "a volume without shares; first remove " + String.join(", ", shares));
+        }
+        List<String> targets = d.targets().stream()
+                .filter(t -> t.luns().stream().anyMatch(l -> l.volume().equals(volume)))
+                .map(IscsiTarget::name)
+                .toList();
+        if (!targets.isEmpty()) {
+            throw new Invalid(
+                    "volume",
+                    volume,
+                    "a volume without LUNs; first remove the LUNs of target " + String.join(", ", targets));
+        }
+        List<String> services = d.services().stream()
+                .filter(s -> s.volume().equals(volume))
+                .map(AutoService::name)
+                .toList();
+        if (!services.isEmpty()) {
+            throw new Invalid(
+                    "volume", volume, "a volume without auto-services; first remove " + String.join(", ", services));
+        }
+        return d.withVolumes(
+                d.volumes().stream().filter(v -> !v.name().equals(volume)).toList());
+    }
+}

@@ -1,0 +1,129 @@
+package sfo.agent.rules.definition;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import sfo.protocol.control.Import;
+import sfo.protocol.control.Requests;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Names;
+import sfo.protocol.model.Share;
+
+/** Decides which shares of another server a group imports, and how, once their files are on the group's volumes. */
+public final class ImportRules {
+    /**
+     * What was below a folder of the former server lies on a volume now.
+     *
+     * @param old without a slash at its end; empty for all that was served
+     * @param folder of the volume; empty for its root
+     */
+    public record Root(String old, String volume, String folder) {
+        /** @throws Invalid unless it is {@code /OLD=VOLUME} or {@code /OLD=VOLUME:FOLDER} */
+        public static Root parse(String text) {
+            String[] sides = text.split("=", 2);
+            if (!text.startsWith("/") || sides.length < 2) {
+                throw new Invalid("--root", text, "/OLD=VOLUME or /OLD=VOLUME:FOLDER, such as /srv/tank=tank");
+            }
+            String[] place = sides[1].split(":", 2);
+            return new Root(sides[0].replaceAll("/+$", ""), place[0], place.length == 1 ? "" : Names.path(place[1]));
+        }
+
+        private boolean has(String path) {
+            return (path + "/").startsWith(old + "/");
+        }
+    }
+
+    private ImportRules() {}
+
+    /**
+     * @param roots the deepest one that has a path says where it lies; of two alike the first
+     * @param isThere whether the folder of a share is on its volume
+     */
+    public static Import.View decided(
+            GroupDefinition d, List<Root> roots, List<Import.Item> items, Predicate<Requests.NewShare> isThere) {
+        List<Import.Taken> taken = new ArrayList<>();
+        List<Import.Skipped> skipped = new ArrayList<>();
+        Set<String> names = d.shares().stream().map(ImportRules::key).collect(Collectors.toCollection(HashSet::new));
+        ImportWarnings warnings = new ImportWarnings(d, items);
+        for (Import.Item item : items) {
+            if (item instanceof Import.Skipped skip) {
+                skipped.add(skip);
+            } else if (item instanceof Import.Found found) {
+                try {
+                    Requests.NewShare share = placed(found, roots);
+                    if (!isThere.test(share)) {
+                        throw new Invalid(
+                                "path",
+                                found.path(),
+                                "the share's files in directory " + share.path() + " of volume " + share.volume()
+                                        + "; copy them there first, or specify their location with --root");
+                    }
+                    if (!names.add(key(share.as(1)))) {
+                        throw new Invalid(
+                                "name", share.name(), "a name that no other " + share.protocol() + " share uses");
+                    }
+                    taken.add(new Import.Taken(found.file(), found.path(), share, found.lost(), warnings.of(found)));
+                } catch (Invalid e) {
+                    String what = found.name().isEmpty() ? found.path() : found.name();
+                    skipped.add(new Import.Skipped(found.file(), what, String.valueOf(e.getMessage())));
+                }
+            }
+        }
+        return new Import.View(d.name(), taken, skipped);
+    }
+
+    private static String key(Share share) {
+        return share.protocol() + " " + share.name().toLowerCase(Locale.ROOT);
+    }
+
+    private static Requests.NewShare placed(Import.Found found, List<Root> roots) {
+        Root root = roots.stream()
+                .filter(r -> r.has(found.path()))
+                .max(Comparator.comparingInt(r -> r.old().length()))
+                .orElseThrow(() -> new Invalid(
+                        "path",
+                        found.path(),
+                        "a path on a volume; map it to one, for example with --root /"
+                                + found.path().substring(1).replaceFirst("/?[^/]*$", "") + "=VOLUME"));
+        String below = found.path().substring(root.old().length()).replaceFirst("^/", "");
+        String path =
+                Stream.of(root.folder(), below).filter(part -> !part.isEmpty()).collect(Collectors.joining("/"));
+        if (path.isEmpty()) {
+            throw new Invalid(
+                    "path",
+                    found.path(),
+                    "a subdirectory of volume " + root.volume()
+                            + ", because the volume's root holds the group's internal files; move the data into a subdirectory such as data, and add --root "
+                            + found.path() + "=" + root.volume() + ":data");
+        }
+        Requests.NewShare share = new Requests.NewShare(
+                found.protocol() == Share.Protocol.SMB ? found.name() : name(found, below),
+                found.protocol(),
+                root.volume(),
+                path,
+                found.readOnly(),
+                found.guest(),
+                found.clients(),
+                found.options());
+        share.as(1);
+        return share;
+    }
+
+    /** Of an export: one that its neighbours do not get, and that is the same the next time. */
+    private static String name(Import.Found export, String below) {
+        String named = word(export.name());
+        String folder = export.path().substring(export.path().lastIndexOf('/') + 1);
+        return named.isEmpty() ? word(below.isEmpty() ? folder : below) : named;
+    }
+
+    private static String word(String path) {
+        return path.replaceAll("[^A-Za-z0-9_.]+", "-").replaceAll("^-|-$", "");
+    }
+}

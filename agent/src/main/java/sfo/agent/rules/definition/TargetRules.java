@@ -1,0 +1,174 @@
+package sfo.agent.rules.definition;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import sfo.protocol.control.Requests;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.IscsiTarget;
+import sfo.protocol.model.KernelServer;
+import sfo.protocol.model.Lun;
+
+/** Validates and changes a group's iSCSI targets. An invalid change throws {@link Invalid}. */
+public final class TargetRules {
+    private TargetRules() {}
+
+    /**
+     * The new target as it will be.
+     *
+     * @param serials each time another one, unlike that of any other disk anywhere
+     */
+    public static IscsiTarget made(GroupDefinition d, Requests.NewTarget n, Supplier<String> serials) {
+        if (n.luns().isEmpty()) {
+            throw new Invalid("size", "", "a size for each LUN of target " + n.name());
+        }
+        int id = d.targets().stream().mapToInt(IscsiTarget::id).max().orElse(0) + 1;
+        IscsiTarget target = new IscsiTarget(
+                n.name(),
+                n.iqn().orElseGet(() -> IscsiTarget.iqn(d.name(), n.name())),
+                id,
+                added(d, n.name(), List.of(), n.luns(), serials),
+                n.initiators(),
+                n.clients(),
+                n.chap().map(Requests.Chap::user));
+        free(d, target);
+        return admitting(d, target);
+    }
+
+    static IscsiTarget admitting(GroupDefinition d, IscsiTarget target) {
+        if (!target.clients().isEmpty() && d.byKernel().contains(KernelServer.ISCSI)) {
+            throw new Invalid(
+                    "clients of target " + target.name(),
+                    String.join(", ", target.clients()),
+                    "initiator names instead: group " + d.name()
+                            + " uses the kernel's iSCSI target, which cannot restrict access by address");
+        }
+        return target;
+    }
+
+    /** The target as it will be. LUNs keep their numbers. */
+    public static IscsiTarget changed(GroupDefinition d, Requests.TargetChange c, Supplier<String> serials) {
+        IscsiTarget was = need(d, c.name());
+        for (int number : c.removed()) {
+            if (was.luns().stream().noneMatch(l -> l.number() == number)) {
+                throw new Invalid("LUN", number, "one of " + numbers(was));
+            }
+        }
+        List<Lun> kept = was.luns().stream()
+                .filter(l -> !c.removed().contains(l.number()))
+                .toList();
+        List<Lun> luns = added(d, was.name(), kept, c.added(), serials);
+        if (luns.isEmpty()) {
+            throw new Invalid(
+                    "LUN",
+                    numbers(was),
+                    "at least one LUN to remain; to remove the whole target, run: sfo target destroy");
+        }
+        Optional<String> user =
+                c.chap().map(chap -> chap.map(Requests.Chap::user)).orElse(was.chapUser());
+        if (c.chap().flatMap(chap -> chap).isPresent() && user.equals(was.chapUser())) {
+            throw new Invalid(
+                    "CHAP user", user.get(), "a new user name; changing the secret requires a different user");
+        }
+        user.ifPresent(name -> freeUser(d, was.name(), name));
+        return admitting(
+                d,
+                new IscsiTarget(
+                        was.name(),
+                        was.iqn(),
+                        was.id(),
+                        luns,
+                        c.initiators().orElse(was.initiators()),
+                        c.clients().orElse(was.clients()),
+                        user));
+    }
+
+    private static List<Lun> added(
+            GroupDefinition d, String target, List<Lun> kept, List<Requests.NewLun> added, Supplier<String> serials) {
+        List<Lun> luns = new ArrayList<>(kept);
+        for (Requests.NewLun lun : added) {
+            if (d.volume(lun.volume()).isEmpty()) {
+                throw DefinitionRules.noVolume(d, lun.volume());
+            }
+            int number = luns.stream().mapToInt(Lun::number).max().orElse(0) + 1;
+            String path = "luns/" + target + "-" + number;
+            luns.add(new Lun(number, lun.volume(), path, lun.bytes(), serials.get()));
+        }
+        return List.copyOf(luns);
+    }
+
+    private static void free(GroupDefinition d, IscsiTarget target) {
+        for (IscsiTarget other : d.targets()) {
+            if (other.name().equals(target.name())) {
+                throw new Invalid("target", target.name(), "a name that group " + d.name() + " does not already use");
+            }
+            if (other.iqn().equals(target.iqn())) {
+                throw new Invalid(
+                        "IQN",
+                        target.iqn(),
+                        "an IQN that target " + other.name() + " does not already use; specify another with --iqn");
+            }
+            if (other.id() == target.id()) {
+                throw meanwhile(target.name());
+            }
+        }
+        target.chapUser().ifPresent(user -> freeUser(d, target.name(), user));
+    }
+
+    /** A server knows each user once, with one secret. */
+    private static void freeUser(GroupDefinition d, String target, String user) {
+        for (IscsiTarget other : d.targets()) {
+            if (!other.name().equals(target) && other.chapUser().equals(Optional.of(user))) {
+                throw new Invalid("CHAP user", user, "a user that target " + other.name() + " does not already use");
+            }
+        }
+    }
+
+    private static Invalid meanwhile(String target) {
+        return new Invalid("target", target, "no concurrent change to the group; run the command again");
+    }
+
+    public static GroupDefinition with(GroupDefinition d, IscsiTarget made) {
+        free(d, made);
+        List<IscsiTarget> targets = new ArrayList<>(d.targets());
+        targets.add(made);
+        return d.withTargets(List.copyOf(targets));
+    }
+
+    /** @param was what {@code now} was made of */
+    public static GroupDefinition with(GroupDefinition d, IscsiTarget was, IscsiTarget now) {
+        if (!d.targets().contains(was)) {
+            throw meanwhile(was.name());
+        }
+        return d.withTargets(
+                d.targets().stream().map(t -> t.equals(was) ? now : t).toList());
+    }
+
+    public static GroupDefinition without(GroupDefinition d, String name) {
+        IscsiTarget gone = need(d, name);
+        return d.withTargets(d.targets().stream().filter(t -> !t.equals(gone)).toList());
+    }
+
+    public static IscsiTarget need(GroupDefinition d, String name) {
+        return d.targets().stream()
+                .filter(t -> t.name().equals(name))
+                .findFirst()
+                .orElseThrow(() -> new Invalid(
+                        "target",
+                        name,
+                        d.targets().isEmpty()
+                                ? "a target of group " + d.name()
+                                        + ", which has none; to create one, run: sfo target create"
+                                : "one of "
+                                        + d.targets().stream()
+                                                .map(IscsiTarget::name)
+                                                .collect(Collectors.joining(", "))));
+    }
+
+    private static String numbers(IscsiTarget target) {
+        return target.luns().stream().map(l -> String.valueOf(l.number())).collect(Collectors.joining(", "));
+    }
+}

@@ -1,0 +1,124 @@
+package sfo.agent.rules.definition;
+
+import com.cronutils.model.Cron;
+import com.cronutils.model.CronType;
+import com.cronutils.model.definition.CronDefinitionBuilder;
+import com.cronutils.model.time.ExecutionTime;
+import com.cronutils.parser.CronParser;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import sfo.protocol.model.AutoService;
+import sfo.protocol.model.Invalid;
+
+/** Decides which auto-services an appliance starts at a given time, and when it must check again. */
+public final class Timetable {
+    /** At once on one appliance, whatever is due. */
+    static final int AT_ONCE = 4;
+
+    /** Later than this it was missed: nobody ran it when it was due. */
+    static final Duration MISSED = Duration.ofMinutes(2);
+
+    private static final Map<String, String> NICKNAMES =
+            Map.of("@hourly", "0 * * * *", "@daily", "0 0 * * *", "@weekly", "0 0 * * 0", "@monthly", "0 0 1 * *");
+    private static final CronParser UNIX = new CronParser(CronDefinitionBuilder.instanceDefinitionFor(CronType.UNIX));
+
+    private Timetable() {}
+
+    /** Of a group that is served here. */
+    public record Key(String group, String name) {}
+
+    /**
+     * A service of a group that is served here.
+     *
+     * @param lastStart of its last run, wherever that was
+     */
+    public record Entry(
+            String group, AutoService service, Optional<Instant> lastStart, boolean running, boolean suspended) {
+        public Key key() {
+            return new Key(group, service.name());
+        }
+
+        /** Missed runs count as one, which is due since the first of them. */
+        Optional<Instant> due() {
+            Instant since = lastStart.filter(service.since()::isBefore).orElse(service.since());
+            return service.enabled() && !running && !suspended
+                    ? next(service.schedule(), service.zone(), since)
+                    : Optional.empty();
+        }
+    }
+
+    /**
+     * What to do.
+     *
+     * @param look when something is due that waits for its time alone
+     */
+    public record Turn(List<Key> start, Optional<Instant> look) {}
+
+    /**
+     * The first time after {@code after}. Empty if there is none.
+     *
+     * @throws Invalid if the expression is none, or the time zone is not known here
+     */
+    public static Optional<Instant> next(String schedule, String zone, Instant after) {
+        Cron cron;
+        try {
+            cron = UNIX.parse(NICKNAMES.getOrDefault(schedule, schedule)).validate();
+        } catch (IllegalArgumentException e) {
+            throw new Invalid(
+                    "schedule",
+                    schedule,
+                    "a cron expression of five fields (minute, hour, day, month, day of week), such as \"0 3 * * *\", or @daily ("
+                            + e.getMessage() + ")");
+        }
+        return ExecutionTime.forCron(cron)
+                .nextExecution(after.atZone(ZoneId.of(AutoService.zone(zone))))
+                .map(java.time.ZonedDateTime::toInstant);
+    }
+
+    /**
+     * Never two on one volume at once. What was missed runs one after the other, and only while nothing else does: after a
+     * failover, or a pause, all of it may be due.
+     */
+    public static Turn turn(List<Entry> entries, Instant now) {
+        Set<String> busy = new HashSet<>();
+        entries.stream().filter(Entry::running).forEach(e -> busy.add(volume(e)));
+        int under = (int) entries.stream().filter(Entry::running).count();
+        List<Key> start = new ArrayList<>();
+        Optional<Instant> look = Optional.empty();
+        for (Entry entry : inOrder(entries)) {
+            Instant due = entry.due().orElseThrow();
+            if (due.isAfter(now)) {
+                look = look.filter(l -> l.isBefore(due)).or(() -> Optional.of(due));
+                continue;
+            }
+            boolean missed = due.plus(MISSED).isBefore(now);
+            int room = missed ? 1 : AT_ONCE;
+            if (under + start.size() < room && busy.add(volume(entry))) {
+                start.add(entry.key());
+            }
+        }
+        return new Turn(List.copyOf(start), look);
+    }
+
+    /** What has been due longest comes first. */
+    private static List<Entry> inOrder(List<Entry> entries) {
+        return entries.stream()
+                .filter(e -> e.due().isPresent())
+                .sorted(Comparator.comparing((Entry e) -> e.due().orElseThrow())
+                        .thenComparing(Entry::group)
+                        .thenComparing(e -> e.service().name()))
+                .toList();
+    }
+
+    private static String volume(Entry entry) {
+        return entry.group() + "/" + entry.service().volume();
+    }
+}

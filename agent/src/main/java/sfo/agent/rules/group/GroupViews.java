@@ -1,0 +1,140 @@
+package sfo.agent.rules.group;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import sfo.agent.rules.definition.SkipRules;
+import sfo.agent.rules.readiness.ReplicaRules;
+import sfo.agent.rules.readiness.UndoRules;
+import sfo.agent.rules.saga.SagaState;
+import sfo.agent.rules.saga.SagaViews;
+import sfo.protocol.control.Views;
+import sfo.protocol.control.Views.GroupState;
+import sfo.protocol.events.SagaEvent;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Reason;
+
+/** Builds the status view of a group. */
+public final class GroupViews {
+    private GroupViews() {}
+
+    /**
+     * What a member knows.
+     *
+     * @param heard members that are heard
+     * @param broken what is wrong with what is served
+     * @param waiting what it waits for; empty if nothing
+     * @param replicas the mirror states in the last heartbeat of each member that is heard
+     */
+    public record Known(
+            sfo.agent.rules.group.GroupState state,
+            GroupRules.Standing standing,
+            List<MirrorState> mirrors,
+            List<String> heard,
+            List<String> broken,
+            Optional<SagaState> saga,
+            String waiting,
+            Map<String, List<MirrorState>> replicas) {
+        public Known(
+                sfo.agent.rules.group.GroupState state,
+                GroupRules.Standing standing,
+                List<MirrorState> mirrors,
+                List<String> heard,
+                List<String> broken,
+                Optional<SagaState> saga,
+                String waiting) {
+            this(state, standing, mirrors, heard, broken, saga, waiting, Map.of());
+        }
+    }
+
+    public static Views.GroupView view(Known k, String self) {
+        return view(k, self, List.of(), List.of());
+    }
+
+    /**
+     * @param host what is wrong with the appliance itself
+     * @param beside what is said of the group, and is no fault of it
+     */
+    public static Views.GroupView view(Known k, String self, List<Reason> host, List<Reason> beside) {
+        GroupDefinition definition = k.state().definition().orElseThrow();
+        boolean holds = k.standing() == GroupRules.Standing.HOLDS;
+        List<Reason> reasons = new ArrayList<>(host);
+        if (holds) {
+            reasons.addAll(UndoRules.holderReadiness(definition, self, k.mirrors(), k.heard(), k.broken()));
+            reasons.addAll(ReplicaRules.unusable(definition.volumes(), k.replicas()));
+        } else {
+            reasons.addAll(ReplicaRules.unusable(definition.volumes(), Map.of(self, k.mirrors())));
+        }
+        k.state()
+                .overridden()
+                .ifPresent(why -> reasons.add(new Reason(
+                        "OVERRIDDEN",
+                        Reason.Weight.WARNS,
+                        "an operator overrode safety checks on " + self + ": " + why,
+                        "after dealing with any consequences, run: sfo resolve " + definition.name())));
+        Optional<Views.SagaView> operation = k.state().openOperation().isPresent()
+                ? k.saga().filter(s -> s.opened().isPresent()).map(SagaViews::view)
+                : Optional.empty();
+
+        return new Views.GroupView(
+                definition,
+                state(k, definition, self, reasons),
+                k.state().claim(),
+                // on its way back it has let go, or is about to
+                holds && k.state().openOperation().isEmpty(),
+                lost(k)
+                        ? "for an operator: the journal was repaired and has no record of operation "
+                                + k.state().openOperation().orElseThrow()
+                                + "; reboot this appliance to clear anything the operation left behind, then run: sfo resolve "
+                                + definition.name()
+                        : k.waiting(),
+                k.mirrors(),
+                List.of(),
+                Stream.concat(reasons.stream(), beside.stream()).toList(),
+                operation);
+    }
+
+    /** The operation that is open is not in the journal. */
+    private static boolean lost(Known k) {
+        return k.state().openOperation().isPresent()
+                && k.saga().filter(s -> s.opened().isEmpty()).isPresent();
+    }
+
+    private static GroupState state(Known k, GroupDefinition definition, String self, List<Reason> reasons) {
+        boolean open = k.state().openOperation().isPresent();
+        Optional<SagaState> saga = k.saga().filter(s -> open && s.opened().isPresent());
+        boolean stuck = lost(k)
+                || saga.flatMap(SagaState::ended)
+                        .filter(e -> e.outcome() == SagaEvent.Outcome.NEEDS_ATTENTION)
+                        .isPresent();
+        if (k.state().conflict().isPresent() || stuck || (open && !k.waiting().isEmpty())) {
+            return GroupState.NEEDS_ATTENTION;
+        }
+        if (!definition.members().contains(self)) {
+            return GroupState.WITNESS;
+        }
+        if (open) {
+            return operation(k.state(), saga);
+        }
+        if (k.standing() != GroupRules.Standing.HOLDS) {
+            return GroupState.STANDING_BY;
+        }
+        if (!k.state().claim().appliance().equals(definition.home())
+                && reasons.stream().noneMatch(reason -> reason.code().equals(SkipRules.OFFLINE))) {
+            return GroupState.FAILED_OVER;
+        }
+        return reasons.isEmpty() ? GroupState.NORMAL : GroupState.DEGRADED;
+    }
+
+    /** Also while its saga is still read from the journal, after a restart. */
+    private static GroupState operation(sfo.agent.rules.group.GroupState state, Optional<SagaState> saga) {
+        boolean back = saga.filter(SagaState::back).isPresent();
+        if (!back && !state.servingSaga().equals(state.openOperation())) {
+            return GroupState.FAILING_OVER;
+        }
+        return back && saga.get().undo().isEmpty() ? GroupState.ROLLING_BACK : GroupState.UNDOING;
+    }
+}

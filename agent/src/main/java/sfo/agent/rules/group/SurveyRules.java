@@ -1,0 +1,89 @@
+package sfo.agent.rules.group;
+
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import sfo.agent.rules.definition.SkipRules;
+import sfo.agent.rules.readiness.ExposureRules;
+import sfo.agent.rules.readiness.HostRules;
+import sfo.agent.rules.readiness.NfsHandleRules;
+import sfo.agent.rules.readiness.Prerequisites;
+import sfo.agent.rules.readiness.ReadinessRules;
+import sfo.agent.rules.readiness.ReplicaRules;
+import sfo.protocol.control.Views.NicView;
+import sfo.protocol.control.Views.SurveyView;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Reason.Weight;
+
+/** Turns the members' surveys into the findings of {@code sfo check} and of an undo's dry run. */
+public final class SurveyRules {
+    private SurveyRules() {}
+
+    /**
+     * @param local what the failover's own assessment found on {@code self}
+     * @param asked the members that were surveyed
+     */
+    public static List<Reason> forCheck(
+            GroupViews.Known known, String self, List<Reason> local, List<String> asked, List<SurveyView> surveys) {
+        GroupDefinition group = known.state().definition().orElseThrow();
+        boolean active = known.standing() == GroupRules.Standing.HOLDS;
+        Set<Reason> reasons = new LinkedHashSet<>(local);
+        for (SurveyView survey : surveys) {
+            boolean own = survey.appliance().equals(self);
+            if (own || active) {
+                List<Reason> missing = Prerequisites.toFailOver(group, survey, active ? self : "");
+                if (own && missing.stream().anyMatch(reason -> reason.weight() == Weight.BLOCKS)) {
+                    // The survey covers more plugins than the assessment, and replaces its finding.
+                    reasons.removeIf(reason -> reason.code().equals(Prerequisites.MISSING));
+                }
+                reasons.addAll(missing);
+            }
+            boolean takesOver = active != own;
+            if (takesOver) {
+                reasons.addAll(ofSuccessor(group, survey));
+            } else {
+                survey.findings().forEach(reason -> reasons.add(notBlocking(reason)));
+            }
+        }
+        asked.stream()
+                .filter(member ->
+                        surveys.stream().noneMatch(survey -> survey.appliance().equals(member)))
+                .forEach(member -> reasons.add(HostRules.incomplete(member, "its agent did not respond in time")));
+        if (active) {
+            reasons.addAll(ReplicaRules.unusable(group.volumes(), known.replicas()));
+            reasons.addAll(SkipRules.reasons(group.name(), known.state().skipped()));
+            group.volumes()
+                    .forEach(volume ->
+                            ReplicaRules.inherentLoss(group.name(), volume).ifPresent(reasons::add));
+        }
+        reasons.addAll(HostRules.mtus(group, surveys));
+        reasons.addAll(ExposureRules.of(group));
+        reasons.addAll(NfsHandleRules.warnings(group));
+        return List.copyOf(reasons);
+    }
+
+    /** What would keep the home appliance from taking the group back. */
+    public static List<Reason> forUndo(GroupDefinition group, SurveyView home) {
+        return Stream.concat(Prerequisites.toFailOver(group, home, "").stream(), ofSuccessor(group, home).stream())
+                .filter(reason -> reason.weight() == Weight.BLOCKS)
+                .toList();
+    }
+
+    private static List<Reason> ofSuccessor(GroupDefinition group, SurveyView survey) {
+        List<String> devices = survey.nics().stream().map(NicView::device).toList();
+        return Stream.of(
+                        ReadinessRules.missingNics(group, survey.appliance(), devices),
+                        HostRules.nics(group, survey.appliance(), survey.nics()),
+                        survey.findings())
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    private static Reason notBlocking(Reason reason) {
+        return reason.weight() == Weight.BLOCKS
+                ? new Reason(reason.code(), Weight.WARNS, reason.text(), reason.mend())
+                : reason;
+    }
+}

@@ -1,0 +1,53 @@
+package sfo.agent.rules.member;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Requests.Operator;
+import sfo.protocol.model.GroupDefinition;
+
+/** An operator's request for a group. */
+public sealed interface OperatorRequest {
+    record Create(GroupDefinition definition, Operator by) implements OperatorRequest {}
+
+    record Destroy(Operator by) implements OperatorRequest {}
+
+    /**
+     * Changes the group; refused by an IllegalArgumentException of {@code change} whose message is for the operator.
+     *
+     * @param override why it is changed at once, whoever knows of it
+     */
+    record Change(UnaryOperator<GroupDefinition> change, String done, Operator by, Optional<String> override)
+            implements OperatorRequest {
+        public Change(UnaryOperator<GroupDefinition> change, String done, Operator by) {
+            this(change, done, by, Optional.empty());
+        }
+    }
+
+    record Check() implements OperatorRequest {}
+
+    record ShowPlan(boolean undo) implements OperatorRequest {}
+
+    record Failover(Requests.Failover request, Operator by) implements OperatorRequest {}
+
+    record Undo(Requests.Undo request, Operator by) implements OperatorRequest {}
+
+    /** @param skip the resources to leave offline */
+    record Resume(Operator by, List<String> skip) implements OperatorRequest {
+        public Resume(Operator by) {
+            this(by, List.of());
+        }
+    }
+
+    /** Serves a group from a config backup, under a claim above {@code generation}, the highest found on its volumes. */
+    record Restore(GroupDefinition definition, long generation, Operator by) implements OperatorRequest {}
+
+    record Resolve(Operator by) implements OperatorRequest {}
+
+    /** For people. */
+    default String word() {
+        return getClass().getSimpleName().toLowerCase(Locale.ROOT);
+    }
+}

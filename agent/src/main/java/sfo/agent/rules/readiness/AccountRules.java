@@ -1,0 +1,132 @@
+package sfo.agent.rules.readiness;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.Share;
+
+/**
+ * Checks the Unix users and groups that shares refer to. Files store numeric IDs, so each account must have the same ID
+ * on every appliance. An account is written as {@code "user bob"} or {@code "group staff"}.
+ */
+public final class AccountRules {
+    /** Of a config backup's files, the one with its appliance's accounts, each on a line with its number. */
+    public static final String FILE = "accounts";
+
+    private static final String FORCED = "force ";
+    private static final Set<String> LISTS = Set.of("valid users", "invalid users", "read list", "write list");
+    /** As Samba reads lists: names with spaces are quoted. */
+    private static final Pattern NAME = Pattern.compile("([@+&]*)(?:\"([^\"]+)\"|([^\\s,;\"]+))");
+
+    private AccountRules() {}
+
+    /** Every account that a share of these groups names. */
+    public static Set<String> named(List<GroupDefinition> groups) {
+        Set<String> all = new TreeSet<>();
+        groups.forEach(group -> all.addAll(by(group).keySet()));
+        return all;
+    }
+
+    /** By account, the shares that name it. */
+    private static Map<String, Set<String>> by(GroupDefinition group) {
+        Map<String, Set<String>> by = new TreeMap<>();
+        for (Share share : group.shares()) {
+            share.options().forEach((key, value) -> {
+                boolean forced = key.startsWith(FORCED) && !key.endsWith("mode");
+                Matcher names = NAME.matcher(forced || LISTS.contains(key) ? value : "");
+                while (names.find()) {
+                    String name = names.group(2) == null ? names.group(3) : names.group(2);
+                    boolean isGroup = !names.group(1).isEmpty() || key.equals("force group");
+                    // numbers of a domain's accounts follow from their SIDs, the same on every appliance
+                    boolean ofDomain = group.domain().isPresent() && name.contains("\\");
+                    if (!ofDomain && !name.contains("%")) { // a macro of Samba's
+                        by.computeIfAbsent((isGroup ? "group " : "user ") + name, account -> new TreeSet<>())
+                                .add(share.name());
+                    }
+                }
+            });
+        }
+        return by;
+    }
+
+    private static boolean isForced(GroupDefinition group, String account) {
+        String[] kindAndName = account.split(" ", 2);
+        return group.shares().stream()
+                .map(share -> share.options().getOrDefault(FORCED + kindAndName[0], ""))
+                .anyMatch(value ->
+                        value.replaceFirst("^\\+", "").replace("\"", "").equals(kindAndName[1]));
+    }
+
+    /** For {@link #FILE}. */
+    public static String text(Map<String, Long> accounts) {
+        return new TreeMap<>(accounts)
+                .entrySet().stream()
+                        .map(account -> account.getValue() + " " + account.getKey() + "\n")
+                        .collect(Collectors.joining());
+    }
+
+    private static Map<String, Long> parse(String text) {
+        Map<String, Long> accounts = new LinkedHashMap<>();
+        for (String line : text.lines().toList()) {
+            int space = line.indexOf(' ');
+            accounts.put(line.substring(space + 1), Long.parseLong(line.substring(0, space)));
+        }
+        return accounts;
+    }
+
+    /** Nothing is refused for it: whoever knows the accounts may have died with the other appliance. */
+    public static Reason unknown(String why) {
+        return new Reason(
+                "ACCOUNTS-UNKNOWN",
+                Weight.WARNS,
+                "cannot check that this appliance has the users and groups that the shares refer to: " + why,
+                "to list the accounts, run: getent passwd; getent group");
+    }
+
+    /**
+     * What {@code self} lacks to serve these shares to the same people.
+     *
+     * @param there the text that {@code from} left in its config backup; empty if none is known
+     * @param here this appliance's numbers, of accounts that it has
+     */
+    public static List<Reason> compare(
+            GroupDefinition group, String from, String there, String self, Map<String, Long> here) {
+        Map<String, Long> theirs = parse(there);
+        List<Reason> reasons = new ArrayList<>();
+        by(group).forEach((account, shares) -> {
+            Long number = here.get(account);
+            Long wanted = theirs.get(account);
+            String plain = account.substring(account.indexOf(' ') + 1);
+            String name = plain.matches("\\S+") ? plain : "\"" + plain + "\"";
+            String kind = account.startsWith("user ") ? "user" : "group";
+            String add = kind + "add " + (wanted == null ? "" : (kind.equals("user") ? "-u " : "-g ") + wanted + " ");
+            if (number == null) {
+                reasons.add(new Reason(
+                        "ACCOUNT-MISSING",
+                        isForced(group, account) ? Weight.BLOCKS : Weight.WARNS,
+                        "share " + String.join(", ", shares) + " refers to " + account + ", which does not exist on "
+                                + self,
+                        "on " + self + ", run: " + add + name));
+            } else if (wanted != null && !wanted.equals(number)) {
+                reasons.add(new Reason(
+                        "ACCOUNT-DIFFERS",
+                        Weight.WARNS,
+                        account + " (share " + String.join(", ", shares) + ") has ID " + number + " on " + self
+                                + " and " + wanted + " on " + from + ": file ownership would change after a failover",
+                        "on " + self + ", run: " + kind + "mod " + (kind.equals("user") ? "-u " : "-g ") + wanted + " "
+                                + name));
+            }
+        });
+        return reasons;
+    }
+}

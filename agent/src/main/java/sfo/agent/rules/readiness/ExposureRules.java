@@ -1,0 +1,123 @@
+package sfo.agent.rules.readiness;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import sfo.protocol.model.Cidr;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ResourceNames;
+import sfo.protocol.model.Share;
+
+/** Finds shares through which clients can reach the files of a more restricted share. */
+public final class ExposureRules {
+    private ExposureRules() {}
+
+    /** One warning for each exposing share. */
+    public static List<Reason> of(GroupDefinition group) {
+        return involving(group, group.shares());
+    }
+
+    /** The same, limited to pairs that include one of the {@code changed} shares. */
+    public static List<Reason> involving(GroupDefinition group, List<Share> changed) {
+        Set<Share> wanted = Set.copyOf(changed);
+        // Shares with the same directory and rules are compared once.
+        Map<Access, Share> distinct = new LinkedHashMap<>();
+        Stream.concat(changed.stream(), group.shares().stream())
+                .forEach(share -> distinct.putIfAbsent(Access.of(share), share));
+        List<Reason> found = new ArrayList<>();
+        distinct.forEach((access, share) -> distinct.entrySet().stream()
+                .filter(other -> access.overlaps(other.getKey())
+                        && (wanted.contains(share) || wanted.contains(other.getValue())))
+                .flatMap(other ->
+                        access.exceeds(other.getKey()).map(how -> warning(share, other.getValue(), how)).stream())
+                .findFirst()
+                .ifPresent(found::add));
+        return found;
+    }
+
+    private static Reason warning(Share open, Share restricted, String how) {
+        return new Reason(
+                "SHARE-EXPOSED",
+                Reason.Weight.WARNS,
+                ResourceNames.of(open) + " (" + open.volume() + "/" + open.directory() + ") exposes files of "
+                        + ResourceNames.of(restricted) + " " + how,
+                "give each share its own directory with --path, or give both the same restrictions");
+    }
+
+    /** @param anonymous whether clients need no password, which is always so with NFS */
+    private record Access(
+            String directory, boolean anonymous, boolean readOnly, List<String> clients, Map<String, String> options) {
+        static Access of(Share share) {
+            Map<String, String> options = new TreeMap<>(share.options());
+            options.remove("comment");
+            boolean anonymous =
+                    share.protocol() == Share.Protocol.NFS || (share.guest() && !options.containsKey("valid users"));
+            return new Access(
+                    (share.volume() + "/" + share.directory() + "/").replaceAll("/(\\.?/)+", "/"),
+                    anonymous,
+                    share.readOnly(),
+                    // With both lists, Samba admits the clients that are on neither.
+                    options.containsKey("hosts deny") ? List.of() : share.clients(),
+                    options);
+        }
+
+        boolean overlaps(Access other) {
+            return directory.startsWith(other.directory) || other.directory.startsWith(directory);
+        }
+
+        Optional<String> exceeds(Access other) {
+            // A writable share for fewer clients, beside a read-only one, is deliberate.
+            boolean writes =
+                    !readOnly && other.readOnly && other.admitsMore(this).isEmpty();
+            return admitsMore(other).or(() -> writes ? Optional.of("to writes") : Optional.empty());
+        }
+
+        private Optional<String> admitsMore(Access other) {
+            if (anonymous && !other.anonymous) {
+                return Optional.of("to clients without a password");
+            }
+            if (!other.clients.isEmpty()
+                    && (clients.isEmpty()
+                            || !clients.stream()
+                                    .allMatch(client ->
+                                            other.clients.stream().anyMatch(network -> contains(network, client))))) {
+                return Optional.of("to more client addresses");
+            }
+            if (other.requiresEncryption() && !requiresEncryption()) {
+                return Optional.of("without encryption");
+            }
+            List<String> allowed = other.list("valid users");
+            if (!allowed.isEmpty() && (list("valid users").isEmpty() || !allowed.containsAll(list("valid users")))) {
+                return Optional.of("to more users");
+            }
+            return Stream.of("invalid users", "hosts deny")
+                    .filter(key -> !list(key).containsAll(other.list(key)))
+                    .findFirst()
+                    .map(key -> "despite its \"" + key + "\"");
+        }
+
+        private boolean requiresEncryption() {
+            return options.getOrDefault("smb encrypt", "").matches("(?i)required|mandatory");
+        }
+
+        private List<String> list(String key) {
+            return Stream.of(options.getOrDefault(key, "").split("[\\s,]+"))
+                    .filter(name -> !name.isEmpty())
+                    .toList();
+        }
+    }
+
+    private static boolean contains(String network, String client) {
+        return network(network).contains(network(client));
+    }
+
+    private static Cidr network(String text) {
+        return Cidr.parse(text.contains("/") ? text : text + (text.contains(":") ? "/128" : "/32"));
+    }
+}

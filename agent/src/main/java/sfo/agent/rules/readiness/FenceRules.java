@@ -1,0 +1,81 @@
+package sfo.agent.rules.readiness;
+
+import java.util.List;
+import java.util.Optional;
+import sfo.protocol.control.Views.EvidenceView;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Reason.Weight;
+
+/** Decides which objections to a failover fencing removes, and what a fence device's report proves. */
+public final class FenceRules {
+    private static final List<String> DOUBTS = List.of("DEATH-UNPROVED", "LEASE-UNKNOWN", "DISK-UNGUARDED");
+    private static final List<String> LIFE = List.of("PEER-ALIVE", "ADDRESS-ANSWERS");
+
+    private FenceRules() {}
+
+    /** Whether it is about the death of an appliance: what a written word of the operator can set aside, and nothing else. */
+    static boolean isOfDeath(Reason reason) {
+        return DOUBTS.contains(reason.code()) || LIFE.contains(reason.code());
+    }
+
+    /** @param off whether the device said so when it was asked */
+    public static EvidenceView evidence(String agent, boolean off, String detail) {
+        return new EvidenceView("fence device, " + agent, off ? "OFF" : "PROVES_NOTHING", detail);
+    }
+
+    /**
+     * Reasons against a failover that do not stand in the way of switching the appliance off: doubts whether it is dead, which
+     * that ends. Signs of life stand in the way, unless the operator wants it switched off all the same.
+     */
+    public static List<Reason> against(List<Reason> reasons, boolean living, String group) {
+        return reasons.stream()
+                .filter(r -> !DOUBTS.contains(r.code()) && !(living && LIFE.contains(r.code())))
+                .map(r -> LIFE.contains(r.code())
+                        ? new Reason(
+                                r.code(),
+                                r.weight(),
+                                r.text(),
+                                "to fence the appliance even though it still responds, run: sfo failover " + group
+                                        + " --fence")
+                        : r)
+                .toList();
+    }
+
+    /** The same, of an appliance that is said to be off. */
+    public static List<Reason> afterwards(List<Reason> reasons, String agent) {
+        return reasons.stream()
+                .map(r -> LIFE.contains(r.code())
+                        ? new Reason(
+                                r.code(),
+                                r.weight(),
+                                r.text() + "; however, " + agent + " reports that the appliance is powered off",
+                                "check in this appliance's settings that the fence device controls the correct appliance")
+                        : r)
+                .toList();
+    }
+
+    /**
+     * What stands in the way of switching an appliance off, as far as asking tells.
+     *
+     * @param off what the device says; empty if it says nothing, with {@code detail} why
+     * @param lives whether the appliance was heard just now
+     */
+    public static Optional<Reason> readiness(
+            String appliance, String agent, Optional<Boolean> off, String detail, boolean lives) {
+        if (off.isEmpty()) {
+            return Optional.of(new Reason(
+                    "FENCE-SILENT",
+                    Weight.BLOCKS,
+                    "the fence device of " + appliance + " is not responding: " + detail,
+                    "check the fence entry in this appliance's settings, and run: sfo plugin list"));
+        }
+        return off.filter(is -> is && lives)
+                .map(
+                        wrong -> new Reason(
+                                "FENCE-WRONG",
+                                Weight.BLOCKS,
+                                agent + " reports that " + appliance + " is powered off, but " + appliance
+                                        + " is still responding: " + detail,
+                                "correct the fence entry in this appliance's settings: the device controls a different machine"));
+    }
+}

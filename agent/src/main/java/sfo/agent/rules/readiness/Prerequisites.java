@@ -1,0 +1,193 @@
+package sfo.agent.rules.readiness;
+
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import sfo.protocol.control.Views.PluginView;
+import sfo.protocol.control.Views.SurveyView;
+import sfo.protocol.model.AutoService;
+import sfo.protocol.model.Destination;
+import sfo.protocol.model.Domain;
+import sfo.protocol.model.Feature;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.KernelServer;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.Share;
+import sfo.protocol.model.ShareOptions;
+import sfo.protocol.model.Volume;
+
+/** Decides which plugins a group needs, and reports what is missing on an appliance with a single install command. */
+public final class Prerequisites {
+    public static final String MISSING = "ADAPTER-LACKS";
+    public static final String UPGRADE_NEEDED = "UPGRADE-NEEDED";
+
+    private static final String INSTALL = "apt-get install ";
+
+    /** Surveys carry a missing prerequisite as "what: remedy". A remark in parentheses may follow the packages. */
+    private static final Pattern INSTALLABLE = Pattern.compile("(.*): " + INSTALL + "([a-z0-9+. -]+?)( \\(.*\\))?");
+
+    /** A failover can succeed without these. */
+    private static final Set<String> OPTIONAL = Set.of(AutoService.COPYING, Volume.RESERVATIONS_PLUGIN);
+
+    private Prerequisites() {}
+
+    /** Whether the group has a resource that needs the plugin. An unknown plugin of a newer agent is not needed. */
+    public static boolean uses(GroupDefinition group, String plugin) {
+        for (KernelServer server : KernelServer.values()) {
+            if (plugin.equals(server.plugin())) {
+                return group.byKernel().contains(server);
+            }
+        }
+        return switch (plugin) {
+            case "GroupHost", "FreeAddress", "ClosedInterface", "RaisedInterface", "OpenInterface" -> true;
+            case "IsolationLease" -> group.lease().isPresent();
+            case "CheckedFileSystem" -> hasVolume(group, v -> v.mirrorsAsynchronously() && !v.hasPool());
+            case "MountedVolume" -> hasVolume(group, v -> !v.hasPool());
+            case "ImportedPool" -> hasVolume(group, Volume::hasPool);
+            case Volume.EXT4_PLUGIN -> hasVolume(group, v -> v.fileSystem() == Volume.FileSystem.EXT4);
+            case Volume.XFS_PLUGIN -> hasVolume(group, v -> v.fileSystem() == Volume.FileSystem.XFS);
+            case Volume.BTRFS_TOOLS_PLUGIN -> hasVolume(group, v -> v.fileSystem() == Volume.FileSystem.BTRFS);
+            case "SmbServer" -> hasShare(group, Share.Protocol.SMB);
+            case "NfsServer" ->
+                hasShare(group, Share.Protocol.NFS) && !group.byKernel().contains(KernelServer.NFS);
+            case "AnsweringShares" -> !group.shares().isEmpty();
+            case Domain.PLUGIN -> group.domain().isPresent();
+            case "IscsiServer" ->
+                !group.targets().isEmpty() && !group.byKernel().contains(KernelServer.ISCSI);
+            case "AnsweringTargets" -> !group.targets().isEmpty();
+            case "AutoServices" -> !group.services().isEmpty();
+            case AutoService.COPYING -> group.services().stream().anyMatch(Prerequisites::usesRsync);
+            default -> hasVolume(group, v -> v.kind().plugins().contains(plugin));
+        };
+    }
+
+    private static boolean hasVolume(GroupDefinition group, Predicate<Volume> matching) {
+        return group.volumes().stream().anyMatch(matching);
+    }
+
+    private static boolean hasShare(GroupDefinition group, Share.Protocol protocol) {
+        return group.shares().stream().anyMatch(share -> share.protocol() == protocol);
+    }
+
+    private static boolean usesRsync(AutoService service) {
+        return !service.destination().isEmpty()
+                && !Destination.parse(service.destination()).isStream();
+    }
+
+    /** What keeps an appliance from becoming a member. Its configured fence agents must be installed too. */
+    public static List<Reason> toJoin(GroupDefinition group, SurveyView survey) {
+        return Stream.concat(
+                        missing(survey, p -> uses(group, p.name()) || p.family().equals("fence"), Weight.BLOCKS)
+                                .stream(),
+                        upgradeNeeded(group, survey, Weight.BLOCKS).stream())
+                .toList();
+    }
+
+    /** What members lack for a change. A fault that is unrelated to the change does not block it. */
+    public static List<Reason> toChange(GroupDefinition before, GroupDefinition after, List<SurveyView> surveys) {
+        GroupDefinition added = after.withVolumes(added(before.volumes(), after.volumes()))
+                .withShares(added(before.shares(), after.shares()))
+                .withTargets(added(before.targets(), after.targets()))
+                .withServices(added(before.services(), after.services()));
+        return surveys.stream()
+                .flatMap(survey -> Stream.concat(
+                        missing(survey, p -> uses(added, p.name()), Weight.BLOCKS).stream(),
+                        unknownOption(added, survey, Weight.BLOCKS).stream()))
+                .toList();
+    }
+
+    private static <T> List<T> added(List<T> before, List<T> after) {
+        Set<T> known = Set.copyOf(before);
+        return after.stream().filter(resource -> !known.contains(resource)).toList();
+    }
+
+    /** What {@code sfo check} reports. Tools missing on the active appliance do not block a failover away from it. */
+    public static List<Reason> toFailOver(GroupDefinition group, SurveyView survey, String active) {
+        Weight worst = survey.appliance().equals(active) ? Weight.WARNS : Weight.BLOCKS;
+        boolean essential = !lacks(survey, p -> uses(group, p.name()) && !OPTIONAL.contains(p.name()))
+                .isEmpty();
+        return Stream.concat(
+                        missing(survey, p -> uses(group, p.name()), essential ? worst : Weight.WARNS).stream(),
+                        upgradeNeeded(group, survey, worst).stream())
+                .toList();
+    }
+
+    private static Optional<Reason> upgradeNeeded(GroupDefinition group, SurveyView survey, Weight weight) {
+        if (survey.supports(Feature.PER_RESOURCE_PREREQUISITES)) {
+            return unknownOption(group, survey, weight);
+        }
+        return missing(survey, p -> firstReleaseRequires(group, p.name()) && !uses(group, p.name()), weight)
+                .map(unused -> new Reason(
+                        UPGRADE_NEEDED,
+                        weight,
+                        "the agent on " + survey.appliance()
+                                + " is an older release that requires tools this group does not use: " + unused.text(),
+                        "upgrade the agent on " + survey.appliance() + ", or " + unused.mend()))
+                .or(() -> unknownOption(group, survey, weight));
+    }
+
+    private static Optional<Reason> unknownOption(GroupDefinition group, SurveyView survey, Weight weight) {
+        return group.shares().stream()
+                .flatMap(share -> share.options().keySet().stream())
+                .filter(ShareOptions.ADDED_AFTER_FIRST_RELEASE::contains)
+                .findFirst()
+                .filter(option -> !survey.supports(Feature.RESTRICTING_SHARE_OPTIONS))
+                .map(option -> new Reason(
+                        UPGRADE_NEEDED,
+                        weight,
+                        "the agent on " + survey.appliance() + " is an older release that rejects the share option \""
+                                + option + "\"",
+                        "upgrade the agent on " + survey.appliance()));
+    }
+
+    private static boolean firstReleaseRequires(GroupDefinition group, String plugin) {
+        return switch (plugin) {
+            case "PrimaryVolume", "MirroredVolume", "MountedVolume", "SmbServer", "AnsweringShares" -> true;
+            case "NfsServer" -> !group.byKernel().contains(KernelServer.NFS);
+            default -> false;
+        };
+    }
+
+    public static Optional<Reason> missing(SurveyView survey, Predicate<PluginView> needed, Weight weight) {
+        return reason(survey.appliance(), lacks(survey, needed), weight);
+    }
+
+    private static List<String> lacks(SurveyView survey, Predicate<PluginView> needed) {
+        return survey.plugins().stream()
+                .filter(needed)
+                .flatMap(plugin -> plugin.lacks().stream())
+                .toList();
+    }
+
+    /** Combines everything that an appliance lacks into one reason. */
+    static Optional<Reason> reason(String appliance, List<String> lacks, Weight weight) {
+        if (lacks.isEmpty()) {
+            return Optional.empty();
+        }
+        Set<String> items = new LinkedHashSet<>();
+        Set<String> packages = new TreeSet<>();
+        for (String lack : lacks) {
+            Matcher installable = INSTALLABLE.matcher(lack);
+            if (installable.matches()) {
+                String remark = installable.group(3);
+                items.add(installable.group(1) + (remark == null ? "" : " from " + installable.group(2) + remark));
+                packages.addAll(List.of(installable.group(2).split(" ")));
+            } else {
+                items.add(lack);
+            }
+        }
+        String command = packages.isEmpty() ? "sfo plugin list" : INSTALL + String.join(" ", packages);
+        return Optional.of(new Reason(
+                MISSING,
+                weight,
+                appliance + " lacks " + String.join(", ", items),
+                "on " + appliance + ", run: " + command));
+    }
+}

@@ -1,0 +1,106 @@
+package sfo.agent.rules.readiness;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.Volume;
+import sfo.protocol.model.VolumeKind;
+
+/** Decisions of the active appliance about the other members' replicas. */
+public final class ReplicaRules {
+    private ReplicaRules() {}
+
+    /**
+     * The members that have not yet reported the volume as up to date on the primary's current link. A shared disk can have
+     * several.
+     *
+     * @param reported the states in each member's last heartbeat
+     */
+    public static List<String> unconfirmed(
+            GroupDefinition group, String self, MirrorState primary, Map<String, List<MirrorState>> reported) {
+        return group.members().stream()
+                .filter(member -> !member.equals(self))
+                .filter(member -> reported.getOrDefault(member, List.of()).stream()
+                        .noneMatch(replica -> confirms(replica, primary)))
+                .toList();
+    }
+
+    private static boolean confirms(MirrorState replica, MirrorState primary) {
+        return replica.volume().equals(primary.volume())
+                && replica.link().equals(primary.link())
+                && replica.role() == MirrorState.Role.SECONDARY
+                && replica.sync() == MirrorState.Sync.REPLICATING;
+    }
+
+    /** Whether an appliance has no record of the volume, as after a reinstallation. */
+    public static boolean isMissing(MirrorState replica) {
+        return replica.sync() == MirrorState.Sync.NEW && replica.since().isEmpty();
+    }
+
+    /** Why a member's replica cannot receive writes until an operator acts. */
+    public static Optional<Reason> unusable(String member, MirrorState replica) {
+        if (isMissing(replica)) {
+            return Optional.of(new Reason(
+                    "MIRROR-MISSING",
+                    Weight.BLOCKS,
+                    member + " has no replica of volume " + replica.volume(),
+                    rebuildHint(replica.group(), member)));
+        }
+        return replica.sync() == MirrorState.Sync.FAILED
+                ? Optional.of(new Reason(
+                        "MIRROR-FAILED",
+                        Weight.BLOCKS,
+                        "volume " + replica.volume() + " on " + member + " has failed: " + replica.detail(),
+                        "fix the cause; or, " + rebuildHint(replica.group(), member)))
+                : Optional.empty();
+    }
+
+    /** @param reported the states in each member's last heartbeat */
+    public static List<Reason> unusable(List<Volume> volumes, Map<String, List<MirrorState>> reported) {
+        return new TreeMap<>(reported)
+                .entrySet().stream()
+                        .flatMap(member -> member.getValue().stream()
+                                .filter(replica -> volumes.stream()
+                                        .anyMatch(volume -> volume.name().equals(replica.volume())))
+                                .flatMap(replica -> unusable(member.getKey(), replica).stream()))
+                        .toList();
+    }
+
+    static String rebuildHint(String group, String member) {
+        return "to rebuild the replica, on the active appliance run: sfo group replace " + group + " " + member + " "
+                + member;
+    }
+
+    /** What a failover loses because of the way the volume is replicated, even while all is well. */
+    public static Optional<Reason> inherentLoss(String group, Volume volume) {
+        String remedy = "to fail over, run: sfo failover " + group + " --accept-loss";
+        if (volume.bySnapshots()) {
+            return Optional.of(new Reason(
+                    ReadinessRules.BY_SNAPSHOTS,
+                    Weight.LOSSY,
+                    "volume " + volume.name()
+                            + " is replicated by snapshots: a failover loses the writes since the last one",
+                    remedy));
+        }
+        return volume.mirrorsAsynchronously()
+                ? Optional.of(new Reason(
+                        "MIRROR-ASYNC",
+                        Weight.LOSSY,
+                        "volume " + volume.name()
+                                + " is mirrored asynchronously: its replica is not crash-consistent, so a failover can lose or damage files, even fsynced ones",
+                        remedy))
+                : Optional.empty();
+    }
+
+    /** Whether the first release could destroy data as this member: it overwrites any device, and trusts an asynchronous replica. */
+    public static boolean needsSafeguards(Volume volume, String member) {
+        return volume.mirrorsAsynchronously()
+                || (volume.kind() instanceof VolumeKind.BuiltIn
+                        && !volume.backing().getOrDefault(member, "").isEmpty());
+    }
+}

@@ -1,0 +1,184 @@
+package sfo.agent.rules.readiness;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.peer.GroupMessage.Beat;
+import sfo.protocol.plan.Plan;
+import sfo.protocol.plan.Step;
+
+/** Decides whether a group can return to its home now, and which reasons an operator can override. */
+public final class UndoRules {
+    /** How long an undo waits while nothing is copied, and home's side of its mirrors stays what it is. */
+    public static final Duration MIRROR_BEGINS = Duration.ofSeconds(20);
+
+    private UndoRules() {}
+
+    /** Why the group cannot be handed to {@code to}; {@code beat} is its last heartbeat, if it is heard. */
+    public static List<Reason> mayReturn(String to, Optional<Beat> beat, String group) {
+        if (beat.isEmpty()) {
+            return List.of(new Reason(
+                    "HOME-SILENT",
+                    Weight.BLOCKS,
+                    to + " is not responding; an undo requires it to be online as a standby",
+                    "start " + to + " and its agent, then run: sfo undo " + group));
+        }
+        if (!beat.get().standingBy()) {
+            return List.of(new Reason(
+                    "HOME-BUSY",
+                    Weight.BLOCKS,
+                    to + " is not a standby: "
+                            + (beat.get().serving() ? "it is serving the group" : "an operation is in progress there"),
+                    "on " + to + ", run: sfo status " + group));
+        }
+        List<Reason> reasons = new ArrayList<>();
+        for (MirrorState state : beat.get().mirrors()) {
+            if (state.sync() == Sync.SOLO) {
+                reasons.add(new Reason(
+                        "MIRROR-DIVERGED",
+                        Weight.LOSSY,
+                        "split brain: " + to + " has writes on volume " + state.volume() + " since "
+                                + state.since().map(Object::toString).orElse("an unknown time")
+                                + " that this appliance never received",
+                        "to discard those writes (they are saved as a split-brain copy), run: sfo undo " + group
+                                + " --accept-loss"));
+            }
+            ReplicaRules.unusable(to, state).ifPresent(reasons::add);
+        }
+        return reasons;
+    }
+
+    /**
+     * The mirrors that are not running, and for which an undo might wait in vain.
+     *
+     * @param home the states on the appliance that is to take over; a diverged replica waits for the undo itself
+     */
+    public static List<Reason> idleMirrors(List<MirrorState> mine, List<MirrorState> home, Set<String> disabled) {
+        return mine.stream()
+                .filter(state -> state.sync() != Sync.REPLICATING && state.sync() != Sync.SYNCING)
+                .filter(state -> disabled.contains(state.volume())
+                        || home.stream()
+                                .noneMatch(other -> other.volume().equals(state.volume()) && other.sync() == Sync.SOLO))
+                .map(state -> new Reason(
+                        "MIRROR-IDLE",
+                        Weight.BLOCKS,
+                        "volume " + state.volume() + " is not being mirrored: " + state.detail(),
+                        "for details, run: sfo cdp show " + state.group() + "/" + state.volume()))
+                .toList();
+    }
+
+    /**
+     * An agent that has not joined the cluster may restart its actors to do so, which would abort a hand-over. While a third
+     * member is unreachable nobody can finish joining, so that is not awaited.
+     */
+    public static Optional<Reason> stillJoining(String home, List<Views.MemberView> members) {
+        boolean settled = members.stream()
+                .anyMatch(member -> member.state().equals(member.appliance().equals(home) ? "up" : "unreachable"));
+        return settled
+                ? Optional.empty()
+                : Optional.of(new Reason(
+                        "HOME-BUSY",
+                        Weight.BLOCKS,
+                        home + " is still joining the cluster",
+                        "try again in a few seconds"));
+    }
+
+    /** What is still to be mirrored back, for people; empty if both sides have everything. */
+    public static Optional<String> notYetMirrored(List<MirrorState> mine, Optional<Beat> other) {
+        for (MirrorState state : mine) {
+            boolean there = other.stream()
+                    .flatMap(b -> b.mirrors().stream())
+                    .anyMatch(o -> o.volume().equals(state.volume())
+                            && o.role() == Role.SECONDARY
+                            && o.sync() == Sync.REPLICATING);
+            if (state.sync() != Sync.REPLICATING || !there) {
+                return Optional.of("volume " + state.volume() + " is " + state.sync()
+                        + (state.bytesBehind() > 0 ? ", " + (state.bytesBehind() >> 20) + " MiB behind" : ""));
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Whether something is being mirrored back at this moment: an undo waits for that as long as it takes. */
+    public static boolean isCopied(List<MirrorState> mine) {
+        return mine.stream().anyMatch(s -> s.sync() == Sync.SYNCING);
+    }
+
+    /** Reasons that stand in the way, once the operator's override and acceptance of loss are taken into account. */
+    public static List<Reason> refusing(List<Reason> reasons, Optional<String> override, boolean acceptLoss) {
+        return reasons.stream()
+                .filter(r -> !(r.weight() == Weight.WARNS
+                        || (r.weight() == Weight.LOSSY && acceptLoss)
+                        || (override.isPresent() && FenceRules.isOfDeath(r))))
+                .toList();
+    }
+
+    /** What a holder can tell of the others' readiness. */
+    public static List<Reason> holderReadiness(
+            GroupDefinition group, String self, List<MirrorState> mirrors, List<String> heard, List<String> broken) {
+        List<Reason> reasons = new ArrayList<>();
+        for (String what : broken) {
+            reasons.add(new Reason(
+                    "NOT-SERVED",
+                    Weight.WARNS,
+                    what,
+                    "servers restart automatically; to restart all of the group's resources, run: sfo resume "
+                            + group.name()));
+        }
+        for (String member : group.members()) {
+            if (!member.equals(self) && !heard.contains(member)) {
+                reasons.add(new Reason(
+                        "MEMBER-SILENT",
+                        Weight.BLOCKS,
+                        "appliance " + member + " is not responding",
+                        "if its agent is stopped, on " + member + ", run: sfo agent"));
+            }
+        }
+        for (String witness : group.witnesses()) {
+            if (!heard.contains(witness)) {
+                reasons.add(new Reason(
+                        "WITNESS-SILENT",
+                        Weight.WARNS,
+                        "witness " + witness + " is not responding",
+                        "if its agent is stopped, on " + witness + ", run: sfo agent"));
+            }
+        }
+        if (group.former().isPresent()) {
+            reasons.add(new Reason(
+                    "TERMS-CHANGE",
+                    Weight.WARNS,
+                    "the group's quorum settings (members, witnesses or lease) are being changed; both the old and the new settings apply until a majority of voters confirms the change",
+                    "to check the other voters, run: sfo members; to cancel the change, specify the old settings again with: sfo group set "
+                            + group.name()));
+        }
+        for (MirrorState state : mirrors) {
+            if (state.sync() != Sync.REPLICATING) {
+                reasons.add(new Reason(
+                        "MIRROR-BEHIND",
+                        Weight.LOSSY,
+                        "volume " + state.volume() + " is not up to date on the standby: it has been " + state.sync()
+                                + " since "
+                                + state.since().map(Object::toString).orElse("an unknown time"),
+                        "for details, run: sfo cdp show " + group.name() + "/" + state.volume()));
+            }
+        }
+        return reasons;
+    }
+
+    /** The order in which an undo replays the inverses. */
+    public static Plan reversed(Plan plan) {
+        List<Step> steps = new ArrayList<>(plan.steps());
+        Collections.reverse(steps);
+        return new Plan(plan.group(), plan.appliance(), plan.from(), steps);
+    }
+}

@@ -1,0 +1,75 @@
+package sfo.agent.rules.saga;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import sfo.protocol.model.FailoverInterface;
+import sfo.protocol.plan.Plan;
+import sfo.protocol.plan.Resource;
+import sfo.protocol.plan.Resource.MirroredVolume;
+import sfo.protocol.plan.Resource.OpenInterface;
+import sfo.protocol.plan.Resource.PrimaryVolume;
+import sfo.protocol.plan.Step;
+
+/**
+ * The difference between two plans, applied without interrupting service.
+ *
+ * @param apply steps that are new or changed, in the new plan's order
+ * @param revert steps that were removed, last first; reverted after the others are applied
+ */
+public record Adjustment(List<Step> apply, List<Step> revert) {
+    public static Adjustment between(Plan from, Plan to) {
+        List<Step> apply = to.steps().stream()
+                .filter(step -> from.step(step.id())
+                        .map(old -> !isSame(old.resource(), step.resource()))
+                        .orElse(true))
+                .toList();
+        List<Step> revert = new ArrayList<>(from.steps().stream()
+                .filter(step -> to.step(step.id()).isEmpty() && !isMirrorOf(step.resource(), to))
+                .toList());
+        Collections.reverse(revert);
+        return new Adjustment(apply, revert);
+    }
+
+    public boolean isNothing() {
+        return apply.isEmpty() && revert.isEmpty();
+    }
+
+    /** Those who are connected now were not when it opened, and stay connected. */
+    private static boolean isSame(Resource old, Resource now) {
+        if (old instanceof OpenInterface was && now instanceof OpenInterface is) {
+            return isSameOn(is.appliance(), was.definition(), is.definition())
+                    && was.appliance().equals(is.appliance());
+        }
+        if (old instanceof Resource.ClosedInterface was && now instanceof Resource.ClosedInterface is) {
+            return isSameOn(is.appliance(), was.definition(), is.definition());
+        }
+        if (old instanceof Resource.FreeAddress was && now instanceof Resource.FreeAddress is) {
+            return isSameOn(is.appliance(), was.definition(), is.definition());
+        }
+        if (old instanceof Resource.RaisedInterface was && now instanceof Resource.RaisedInterface is) {
+            return isSameOn(is.appliance(), was.definition(), is.definition());
+        }
+        if (old instanceof PrimaryVolume was && now instanceof PrimaryVolume is) {
+            return was.equals(is.withGuard(was.guarded())); // that mattered when it was taken
+        }
+        return old.equals(now);
+    }
+
+    /** A mirror that came with a hand-over goes on for as long as its volume is served. */
+    private static boolean isMirrorOf(Resource resource, Plan to) {
+        return resource instanceof MirroredVolume mirror
+                && to.steps().stream()
+                        .anyMatch(step -> step.resource() instanceof PrimaryVolume primary
+                                && primary.volume()
+                                        .name()
+                                        .equals(mirror.volume().name()));
+    }
+
+    /** A change of another member's NIC must not interrupt clients. */
+    private static boolean isSameOn(String appliance, FailoverInterface was, FailoverInterface is) {
+        return was.on(is.nics()).equals(is)
+                && Objects.equals(was.nics().get(appliance), is.nics().get(appliance));
+    }
+}

@@ -1,0 +1,281 @@
+package sfo.agent.rules.saga;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import sfo.agent.rules.definition.SkipRules;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.FailoverInterface;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.IscsiTarget;
+import sfo.protocol.model.KernelServer;
+import sfo.protocol.model.Mac;
+import sfo.protocol.model.MacChoice;
+import sfo.protocol.model.ResourceNames;
+import sfo.protocol.model.Share;
+import sfo.protocol.model.Target;
+import sfo.protocol.model.Volume;
+import sfo.protocol.plan.Phase;
+import sfo.protocol.plan.Plan;
+import sfo.protocol.plan.Resource;
+import sfo.protocol.plan.Step;
+
+/**
+ * Builds the product's only kind of plan: make {@code appliance} serve a group under a claim. A start, a failover, a
+ * resume and the receiving side of an undo differ only in their inputs.
+ */
+public final class Planner {
+    private Planner() {}
+
+    /**
+     * What a plan is made of.
+     *
+     * @param mountPoints by volume name, where it is mounted on this host
+     * @param targets where the mirrors go in a hand-over; empty otherwise
+     * @param connections clients' TCP connections to reset at open
+     * @param mac another MAC of the first interface for this failover, if the operator gave one
+     */
+    public record Input(
+            GroupDefinition group,
+            String appliance,
+            String from,
+            Claim claim,
+            Map<String, String> mountPoints,
+            List<Target> targets,
+            List<String> connections,
+            Optional<Mac> mac) {}
+
+    public static Plan plan(Input in) {
+        return plan(in, List.of());
+    }
+
+    /** @param skipped the names of resources to leave out */
+    public static Plan plan(Input whole, List<String> skipped) {
+        Input in = new Input(
+                SkipRules.without(whole.group(), skipped),
+                whole.appliance(),
+                whole.from(),
+                whole.claim(),
+                whole.mountPoints(),
+                whole.targets(),
+                whole.connections(),
+                whole.mac());
+        List<Step> steps = new ArrayList<>();
+        String group = in.group().name();
+        List<String> mounted = new ArrayList<>();
+        for (Volume volume : in.group().volumes()) {
+            mounted.add(storage(in, volume, skipped, steps));
+        }
+        List<String> closed = new ArrayList<>();
+        List<String> free = new ArrayList<>();
+        String host = add(steps, "network.group-host", Phase.NETWORK, new Resource.GroupHost(group), List.of(), 10_000);
+        for (FailoverInterface slot : in.group().interfaces()) {
+            FailoverInterface made = made(in, slot);
+            free.add(add(
+                    steps,
+                    "network.free." + slot.slot(),
+                    Phase.NETWORK,
+                    new Resource.FreeAddress(group, made, in.appliance()),
+                    List.of(),
+                    10_000));
+            closed.add(add(
+                    steps,
+                    "network.interface." + slot.slot(),
+                    Phase.NETWORK,
+                    new Resource.ClosedInterface(group, made, in.appliance()),
+                    List.of(host),
+                    10_000));
+            if (in.group().gated()) {
+                closed.add(add(
+                        steps,
+                        "network.lease." + slot.slot(),
+                        Phase.NETWORK,
+                        new Resource.IsolationLease(group, slot.slot()),
+                        List.of("network.interface." + slot.slot()),
+                        10_000));
+            }
+        }
+        List<String> base = join(mounted, closed);
+        List<String> served = servers(in, base, steps);
+        List<String> ready = join(free, served.isEmpty() ? base : served);
+        List<String> raised = new ArrayList<>();
+        for (FailoverInterface slot : in.group().interfaces()) {
+            Resource wire = new Resource.RaisedInterface(group, made(in, slot), in.appliance());
+            raised.add(add(steps, "wire." + slot.slot(), Phase.OPEN, wire, ready, 10_000));
+        }
+        for (FailoverInterface slot : in.group().interfaces()) {
+            Resource open = new Resource.OpenInterface(group, made(in, slot), in.appliance(), in.connections());
+            add(steps, "open." + slot.slot(), Phase.OPEN, open, raised, 10_000);
+        }
+        if (!in.group().services().isEmpty()) {
+            // they hold on to the mounts alone: no interface waits for them, neither to open nor to be taken away
+            Resource services = new Resource.AutoServices(group, in.group().services());
+            steps.add(new Step("services.auto", Phase.SERVICES, services, mounted, 10_000, false));
+        }
+        return new Plan(group, in.appliance(), in.from(), steps);
+    }
+
+    /** The same, where nothing but the disks that all reach keeps the former holder from writing there. */
+    public static Plan guarded(Plan plan) {
+        List<Step> steps = plan.steps().stream()
+                .map(step -> step.resource() instanceof Resource.PrimaryVolume primary
+                                && primary.volume().shared().isPresent()
+                        ? new Step(
+                                step.id(),
+                                step.phase(),
+                                primary.withGuard(true),
+                                step.after(),
+                                step.limitMillis(),
+                                step.essential())
+                        : step)
+                .toList();
+        return new Plan(plan.group(), plan.appliance(), plan.from(), steps);
+    }
+
+    /** Adds a volume's steps; the id of the last. */
+    private static String storage(Input in, Volume volume, List<String> skipped, List<Step> steps) {
+        String group = in.group().name();
+        String last = add(
+                steps,
+                "storage.primary." + volume.name(),
+                Phase.STORAGE,
+                new Resource.PrimaryVolume(group, volume, in.appliance(), in.claim()),
+                List.of(),
+                30_000);
+        for (Target target : in.targets()) {
+            if (target.volume().equals(volume.name()) && volume.kind().hasReplica()) {
+                last = add(
+                        steps,
+                        "storage.mirror." + volume.name(),
+                        Phase.STORAGE,
+                        new Resource.MirroredVolume(group, volume, in.claim(), target),
+                        List.of(last),
+                        30_000);
+            }
+        }
+        boolean failover = !in.from().equals(in.appliance()) && in.targets().isEmpty();
+        if (failover
+                && volume.mirrorsAsynchronously()
+                && !volume.hasPool()
+                && !skipped.contains(ResourceNames.fileSystemCheck(volume))) {
+            last = add(
+                    steps,
+                    "storage.check." + volume.name(),
+                    Phase.STORAGE,
+                    new Resource.CheckedFileSystem(group, volume),
+                    List.of(last),
+                    Duration.ofHours(12).toMillis());
+        }
+        return add(
+                steps,
+                "storage.mount." + volume.name(),
+                Phase.STORAGE,
+                fileSystem(group, volume, mountPoint(in, volume.name()), in.claim()),
+                List.of(last),
+                // with multihost ZFS first listens for the other host: about a minute in all, by its defaults
+                volume.hasPool() ? 180_000 : 60_000);
+    }
+
+    /** The mount, or the pool import, of a volume. */
+    public static Resource fileSystem(String group, Volume volume, String mountPoint, Claim claim) {
+        return volume.hasPool()
+                ? new Resource.ImportedPool(group, volume, mountPoint, claim)
+                : new Resource.MountedVolume(group, volume, mountPoint, claim);
+    }
+
+    /** Adds the servers and what proves them; the ids that an open has to wait for. */
+    private static List<String> servers(Input in, List<String> base, List<Step> steps) {
+        if (in.group().volumes().isEmpty()) {
+            return List.of();
+        }
+        String group = in.group().name();
+        String state = state(in.group(), volume -> mountPoint(in, volume));
+        Map<String, String> mounts = new TreeMap<>(in.mountPoints());
+        List<String> answering = new ArrayList<>();
+        List<Share> smb = of(in, Share.Protocol.SMB);
+        List<Share> nfs = of(in, Share.Protocol.NFS);
+        String address = in.group().interfaces().get(0).addresses().get(0).host();
+        // each is asked as soon as it runs: the client that asks takes as long as the other server to start
+        if (!smb.isEmpty()) {
+            Resource server =
+                    new Resource.SmbServer(group, smb, mounts, state, in.group().domain());
+            String started = add(steps, "servers.smb", Phase.SERVERS, server, base, 30_000);
+            Resource asked = new Resource.AnsweringShares(group, smb, address);
+            answering.add(add(steps, "verify.smb", Phase.VERIFY, asked, List.of(started), 30_000));
+        }
+        if (!nfs.isEmpty()) {
+            Resource server = new Resource.NfsServer(
+                    group, nfs, mounts, state, in.group().byKernel().contains(KernelServer.NFS));
+            String started = add(steps, "servers.nfs", Phase.SERVERS, server, base, 30_000);
+            Resource asked = new Resource.AnsweringShares(group, nfs, address);
+            answering.add(add(steps, "verify.nfs", Phase.VERIFY, asked, List.of(started), 30_000));
+        }
+        List<IscsiTarget> targets = in.group().targets();
+        if (!targets.isEmpty()) {
+            Resource server = new Resource.IscsiServer(group, targets, mounts, portals(in.group()));
+            String started = add(steps, "servers.iscsi", Phase.SERVERS, server, base, 30_000);
+            Resource asked = new Resource.AnsweringTargets(group, targets, address);
+            answering.add(add(steps, "verify.iscsi", Phase.VERIFY, asked, List.of(started), 30_000));
+        }
+        return answering;
+    }
+
+    /** The folder where the servers of a group that has volumes keep what has to travel. */
+    public static String state(GroupDefinition group, UnaryOperator<String> mountPoints) {
+        return mountPoints.apply(group.volumes().get(0).name()) + "/.sfo";
+    }
+
+    /** Of the kernel's server, if that is wanted. An IPv6 address can't be listened at while its interface is down. */
+    private static List<String> portals(GroupDefinition group) {
+        return group.byKernel().contains(KernelServer.ISCSI)
+                ? group.interfaces().stream()
+                        .flatMap(slot -> slot.addresses().stream())
+                        .filter(address -> !address.isV6())
+                        .map(address -> address.host() + ":3260")
+                        .toList()
+                : List.of();
+    }
+
+    private static List<Share> of(Input in, Share.Protocol protocol) {
+        return in.group().shares().stream()
+                .filter(s -> s.protocol() == protocol)
+                .toList();
+    }
+
+    private static String mountPoint(Input in, String volume) {
+        return Objects.requireNonNull(in.mountPoints().get(volume), () -> "no mount point for volume " + volume);
+    }
+
+    /** A MAC that is given for a failover is the first interface's: two with one MAC would be no two. */
+    private static FailoverInterface made(Input in, FailoverInterface slot) {
+        boolean first = slot.slot().equals(in.group().interfaces().get(0).slot());
+        return first ? in.mac().map(mac -> given(slot, mac)).orElse(slot) : slot;
+    }
+
+    private static FailoverInterface given(FailoverInterface slot, Mac mac) {
+        return new FailoverInterface(
+                slot.slot(),
+                slot.addresses(),
+                new MacChoice(MacChoice.Kind.GIVEN, Optional.of(mac)),
+                slot.gateways(),
+                slot.routes(),
+                slot.nics());
+    }
+
+    private static String add(
+            List<Step> steps, String id, Phase phase, Resource resource, List<String> after, long limitMillis) {
+        steps.add(new Step(id, phase, resource, after, limitMillis, true));
+        return id;
+    }
+
+    private static List<String> join(List<String> some, List<String> others) {
+        List<String> all = new ArrayList<>(some);
+        all.addAll(others);
+        return all;
+    }
+}

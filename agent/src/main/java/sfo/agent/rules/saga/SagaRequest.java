@@ -1,0 +1,52 @@
+package sfo.agent.rules.saga;
+
+import java.util.Optional;
+import java.util.OptionalLong;
+import sfo.protocol.control.Requests.Operator;
+import sfo.protocol.control.Views.DossierView;
+import sfo.protocol.events.SagaEvent;
+import sfo.protocol.model.Claim;
+import sfo.protocol.plan.Plan;
+
+/** What a group's member asks of a saga. A {@link SagaInput} goes to the saga's rules as it is; the others need the actor's help. */
+public sealed interface SagaRequest
+        permits SagaInput,
+                SagaRequest.Open,
+                SagaRequest.MayOpen,
+                SagaRequest.Prepare,
+                SagaRequest.Adjust,
+                SagaRequest.Look,
+                SagaRequest.Wake {
+    /**
+     * Starts the plan.
+     *
+     * @param openUntil for a hand-over, the monotonic time at which the permit to open the interface expires
+     */
+    record Open(
+            SagaEvent.Kind kind,
+            Plan plan,
+            Claim claim,
+            Operator by,
+            Optional<DossierView> dossier,
+            OptionalLong openUntil)
+            implements SagaRequest {}
+
+    /** Extends the permit to this monotonic time. */
+    record MayOpen(long until) implements SagaRequest {}
+
+    /**
+     * Inspects what the plan would change, in advance of {@link Open}.
+     *
+     * @param afterMillis the delay before the inspection, so that it does not disturb the liveness probes
+     */
+    record Prepare(Plan plan, long afterMillis) implements SagaRequest {}
+
+    /** Changes what is served to another plan under the same claim. */
+    record Adjust(String id, Plan plan) implements SagaRequest {}
+
+    /** Probes the served resources, and repairs those that can be repaired safely. */
+    record Look() implements SagaRequest {}
+
+    /** Starts the actor, which then reverts a change that was interrupted when the agent stopped. */
+    record Wake() implements SagaRequest {}
+}

@@ -1,0 +1,470 @@
+package sfo.agent.cli;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import sfo.agent.operations.ApplianceOperations;
+import sfo.agent.operations.BackupOperations;
+import sfo.agent.operations.FailoverOperations;
+import sfo.agent.operations.GroupOperations;
+import sfo.agent.operations.Operations;
+import sfo.agent.operations.ServiceOperations;
+import sfo.agent.operations.ShareOperations;
+import sfo.agent.operations.TargetOperations;
+import sfo.agent.operations.VolumeOperations;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Progress;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.AutoService;
+import sfo.protocol.model.Cidr;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.FailoverInterface;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Inventory;
+import sfo.protocol.model.IscsiTarget;
+import sfo.protocol.model.KernelServer;
+import sfo.protocol.model.Lun;
+import sfo.protocol.model.Mac;
+import sfo.protocol.model.MacChoice;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Nic;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ServiceRun;
+import sfo.protocol.model.Share;
+import sfo.protocol.model.Volume;
+
+/** A fake agent on b, the standby of group g1, which is active on a. Records the requests that it receives. */
+public final class FakeOperations
+        implements Operations,
+                ApplianceOperations,
+                GroupOperations,
+                FailoverOperations,
+                VolumeOperations,
+                ShareOperations,
+                TargetOperations,
+                ServiceOperations,
+                BackupOperations {
+    public static final Instant NOW = Instant.parse("2026-11-22T12:00:00Z");
+    public static final GroupDefinition G1 = group("g1");
+
+    /** What was asked for, with who asked. */
+    public final List<Object> asked = new CopyOnWriteArrayList<>();
+
+    public final List<Requests.Operator> operators = new CopyOnWriteArrayList<>();
+    public final List<Views.GroupView> groups = new CopyOnWriteArrayList<>(List.of(view(G1, "a")));
+    final List<Progress> progress = new ArrayList<>();
+    volatile List<Views.ServiceView> services = List.of(new Views.ServiceView(
+            "g1",
+            new AutoService(
+                    "nightly",
+                    AutoService.Kind.SNAP,
+                    "tank",
+                    "0 3 * * *",
+                    "Europe/Berlin",
+                    new AutoService.Retention(14, 30),
+                    "",
+                    "",
+                    false,
+                    AutoService.Selection.NONE,
+                    true,
+                    NOW.minusSeconds(86_400)),
+            Views.ServiceState.WAITING,
+            Optional.of(NOW.plusSeconds(3600)),
+            List.of(new ServiceRun(
+                    "a",
+                    NOW.minusSeconds(7200),
+                    Optional.of(NOW.minusSeconds(7199)),
+                    ServiceRun.Outcome.FAILED,
+                    "no space left"))));
+    private static final Views.StorageView ZFS =
+            new Views.StorageView(Views.StorageView.POOL, List.of(), "zpool list does not answer");
+    volatile List<Views.FoundView> resources = List.of(
+            new Views.FoundView("drbd:web-1", 10L << 30, "", "Secondary, UpToDate", ""),
+            new Views.FoundView("drbd:web-2", 20L << 30, "", "Secondary, UpToDate", ""));
+    volatile List<String> onlyVote = List.of();
+    public volatile CompletionStage<Answer> outcome = completedFuture(Answer.done("Done."));
+
+    public static GroupDefinition group(String name) {
+        FailoverInterface fo0 = new FailoverInterface(
+                "fo0",
+                List.of(Cidr.parse("10.77.0.100/24")),
+                new MacChoice(MacChoice.Kind.GIVEN, Optional.of(new Mac("02:77:00:00:01:00"))),
+                List.of(Cidr.literal("gateway", "10.77.0.254")),
+                List.of(),
+                Map.of("a", new Nic("eth0", Nic.Use.SHARED), "b", new Nic("eth0", Nic.Use.SHARED)));
+        Volume tank = new Volume(
+                "tank",
+                100L << 30,
+                Volume.FileSystem.EXT4,
+                Volume.Mode.SYNCHRONOUS,
+                Volume.LinkLoss.SOLO,
+                7810,
+                Map.of("a", "/dev/sdb"));
+        Share docs = new Share("docs", Share.Protocol.SMB, "tank", "", false, false, List.of(), 1, Map.of());
+        IscsiTarget vm = new IscsiTarget(
+                "vm",
+                IscsiTarget.iqn(name, "vm"),
+                1,
+                List.of(new Lun(1, "tank", "luns/vm-1", 10L << 30, "5f0c3b2a19d84e77")),
+                List.of(),
+                List.of());
+        return new GroupDefinition(name, 3, "a", List.of("a", "b"), List.of(fo0), List.of(tank), List.of(docs))
+                .withTargets(List.of(vm));
+    }
+
+    public static Views.GroupView view(GroupDefinition definition, String holder) {
+        Claim claim = new Claim(3, holder, "0123456789abcdef");
+        return new Views.GroupView(
+                definition,
+                Views.GroupState.DEGRADED,
+                claim,
+                false,
+                "",
+                List.of(new MirrorState(
+                        definition.name(),
+                        "tank",
+                        MirrorState.Role.SECONDARY,
+                        claim,
+                        MirrorState.Sync.LOST,
+                        Optional.of(NOW.minusSeconds(720)),
+                        0,
+                        "",
+                        "")),
+                List.of(backup(17)),
+                List.of(new Reason(
+                        "MIRROR-BEHIND",
+                        Reason.Weight.LOSSY,
+                        "the replica of tank on b lost its primary 12 minutes ago; what a wrote since is not here",
+                        "sfo failover " + definition.name() + " --accept-loss, or bring a back")),
+                Optional.empty());
+    }
+
+    public static Views.BackupView backup(long sequence) {
+        return new Views.BackupView(
+                "a", sequence, NOW.minusSeconds(245), "3f9a0c12d4e5aa", 4096, "b", sequence != 16, "checksum differs");
+    }
+
+    private <T> T note(Object request, T result) {
+        asked.add(request);
+        return result;
+    }
+
+    private CompletionStage<Answer> act(Object request, Requests.Operator by) {
+        operators.add(by);
+        return note(request, outcome);
+    }
+
+    private CompletionStage<Answer> act(Object request, Requests.Operator by, Consumer<Progress> listener) {
+        progress.forEach(listener);
+        return act(request, by);
+    }
+
+    @Override
+    public CompletionStage<Views.StatusView> status() {
+        return completedFuture(new Views.StatusView(
+                "b",
+                "0.1.0",
+                "boot-1",
+                List.of(
+                        new Views.MemberView(
+                                "a", "10.77.0.11:7800", "unreachable", false, false, Optional.of(NOW.minusSeconds(42))),
+                        new Views.MemberView("b", "10.77.0.12:7800", "up", true, true, Optional.of(NOW))),
+                List.copyOf(groups)));
+    }
+
+    @Override
+    public CompletionStage<List<Views.SurveyView>> survey(List<String> appliances, boolean storage) {
+        return completedFuture(appliances.stream()
+                .map(a -> new Views.SurveyView(
+                                a,
+                                List.of(
+                                        new Views.NicView(
+                                                "eth0",
+                                                "52:54:00:00:00:01",
+                                                true,
+                                                List.of("10.77.0.11/24"),
+                                                "has addresses"),
+                                        new Views.NicView("eth1", "52:54:00:00:00:02", true, List.of(), "free")),
+                                List.of())
+                        .with(storage ? List.of(new Views.StorageView("drbd:", resources, ""), ZFS) : List.of()))
+                .toList());
+    }
+
+    @Override
+    public List<String> appliances() {
+        return List.of("b", "a");
+    }
+
+    @Override
+    public List<String> witnesses() {
+        return onlyVote;
+    }
+
+    @Override
+    public Path mountPoint(String g, String volume) {
+        return Path.of("/sfo", g, volume);
+    }
+
+    @Override
+    public CompletionStage<Answer> changeTerms(
+            Requests.TermsChange change, Requests.Operator by, Consumer<Progress> listener) {
+        return act(change, by, listener);
+    }
+
+    @Override
+    public CompletionStage<Answer> changeMembers(
+            Requests.MembersChange change, Requests.Operator by, Consumer<Progress> listener) {
+        return act(change, by, listener);
+    }
+
+    @Override
+    public CompletionStage<Answer> createGroup(GroupDefinition g, Requests.Operator by, Consumer<Progress> listener) {
+        return act(g, by, listener);
+    }
+
+    @Override
+    public CompletionStage<Answer> destroyGroup(String g, Requests.Operator by, Consumer<Progress> listener) {
+        return act("destroy " + g, by, listener);
+    }
+
+    @Override
+    public CompletionStage<Answer> setMac(String g, String slot, MacChoice mac, Requests.Operator by) {
+        return act(List.of(g, slot, mac), by);
+    }
+
+    @Override
+    public CompletionStage<Answer> createShares(Requests.NewShares shares, Requests.Operator by) {
+        return act(shares, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> changeShare(Requests.ShareChange change, Requests.Operator by) {
+        return act(change, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> destroyShare(String g, Share.Protocol protocol, String n, Requests.Operator by) {
+        return act("destroy " + protocol + " " + g + "/" + n, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> createTarget(Requests.NewTarget target, Requests.Operator by) {
+        return act(target, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> changeTarget(Requests.TargetChange change, Requests.Operator by) {
+        return act(change, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> destroyTarget(String g, String n, Requests.Operator by) {
+        return act("destroy target " + g + "/" + n, by);
+    }
+
+    @Override
+    public CompletionStage<List<Views.ServiceView>> listServices() {
+        return completedFuture(services);
+    }
+
+    @Override
+    public CompletionStage<Answer> createService(Requests.NewService service, Requests.Operator by) {
+        return act(service, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> service(Requests.ServiceVerb verb, String g, String n, Requests.Operator by) {
+        return act(verb + " service " + g + "/" + n, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> runService(String g, String n, Requests.Operator by) {
+        return act("run service " + g + "/" + n, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> createVolumes(
+            Requests.NewVolumes volumes, Requests.Operator by, Consumer<Progress> listener) {
+        // one alone is known by itself
+        return act(volumes.pattern().isPresent() ? volumes : volumes.volumes().get(0), by, listener);
+    }
+
+    @Override
+    public CompletionStage<Answer> joinDomain(Requests.Join join, Requests.Operator by) {
+        return act(join, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> leaveDomain(String g, Requests.Operator by) {
+        return act(g + " leaves its domain", by);
+    }
+
+    @Override
+    public CompletionStage<Answer> byKernel(String g, KernelServer server, boolean wanted, Requests.Operator by) {
+        return act(g + " " + server + " by kernel: " + wanted, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> forgetPattern(String g, String pattern, Requests.Operator by) {
+        return act("forget " + pattern + " of " + g, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> volume(Requests.VolumeVerb verb, String g, String v, Requests.Operator by) {
+        return act(verb + " " + g + "/" + v, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> check(String g) {
+        return note("check " + g, outcome);
+    }
+
+    @Override
+    public CompletionStage<Answer> plan(String g, boolean undo) {
+        return note("plan " + g + " " + undo, outcome);
+    }
+
+    @Override
+    public CompletionStage<Answer> failover(
+            Requests.Failover failover, Requests.Operator by, Consumer<Progress> listener) {
+        return act(failover, by, listener);
+    }
+
+    @Override
+    public CompletionStage<Answer> undo(Requests.Undo undo, Requests.Operator by, Consumer<Progress> listener) {
+        return act(undo, by, listener);
+    }
+
+    @Override
+    public CompletionStage<Answer> resume(
+            String g, List<String> skip, Requests.Operator by, Consumer<Progress> listener) {
+        return act("resume " + g, by, listener);
+    }
+
+    @Override
+    public CompletionStage<Answer> exportBackup(String appliance, OptionalLong sequence) {
+        return CompletableFuture.completedFuture(Answer.done("", "{\"appliance\":\"" + appliance + "\"}"));
+    }
+
+    @Override
+    public CompletionStage<Answer> readBackup(String text, boolean trustSigner) {
+        return CompletableFuture.completedFuture(Answer.done("", new Inventory("a", List.of(G1), Map.of(), Map.of())));
+    }
+
+    @Override
+    public CompletionStage<Answer> rollBack(GroupDefinition backup, Requests.Operator by) {
+        return act("roll back " + backup.name(), by, news -> {});
+    }
+
+    @Override
+    public CompletionStage<Answer> recoverGroup(
+            GroupDefinition backup, boolean dryRun, Requests.Operator by, Consumer<Progress> listener) {
+        return act("recover " + backup.name(), by, listener);
+    }
+
+    @Override
+    public CompletionStage<Answer> resolve(String g, Requests.Operator by) {
+        return act("resolve " + g, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> history(Optional<String> g) {
+        return note("history " + g.orElse("all"), outcome);
+    }
+
+    @Override
+    public CompletionStage<Answer> checkpoint(String g) {
+        return note("checkpoint " + g, outcome);
+    }
+
+    @Override
+    public CompletionStage<Answer> backupNow() {
+        return note("backup now", outcome);
+    }
+
+    @Override
+    public CompletionStage<Answer> listBackups() {
+        return completedFuture(Answer.done("", List.of(backup(17), backup(16))));
+    }
+
+    @Override
+    public CompletionStage<Answer> backup(String appliance, long sequence) {
+        if (sequence > 17) {
+            return completedFuture(Answer.of(ExitCode.USAGE, "no backup " + sequence + " of " + appliance));
+        }
+        GroupDefinition changed = sequence == 17 ? G1 : G1.withShares(List.of());
+        return completedFuture(
+                Answer.done("", new Inventory(appliance, List.of(changed), Map.of("g1", Claim.NONE), Map.of())));
+    }
+
+    @Override
+    public CompletionStage<Answer> verifyBackups() {
+        return note("verify", outcome);
+    }
+
+    @Override
+    public List<Views.PluginView> plugins() {
+        return List.of(
+                new Views.PluginView("samba", "share", "4.17.12", true, List.of()),
+                new Views.PluginView("ganesha", "share", "", false, List.of("ganesha.nfsd: apt install nfs-ganesha")));
+    }
+
+    /** An operation that never ends by itself. */
+    public CompletableFuture<Answer> pending() {
+        CompletableFuture<Answer> open = new CompletableFuture<>();
+        outcome = open;
+        return open;
+    }
+
+    @Override
+    public ApplianceOperations appliance() {
+        return this;
+    }
+
+    @Override
+    public GroupOperations groups() {
+        return this;
+    }
+
+    @Override
+    public FailoverOperations failovers() {
+        return this;
+    }
+
+    @Override
+    public VolumeOperations volumes() {
+        return this;
+    }
+
+    @Override
+    public ShareOperations shares() {
+        return this;
+    }
+
+    @Override
+    public TargetOperations targets() {
+        return this;
+    }
+
+    @Override
+    public ServiceOperations services() {
+        return this;
+    }
+
+    @Override
+    public BackupOperations backups() {
+        return this;
+    }
+}

@@ -1,0 +1,226 @@
+package sfo.agent.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
+import sfo.agent.boot.Main;
+import sfo.agent.demo.Demo;
+import sfo.protocol.model.Volume;
+
+/** Checks the README, the manual and the systemd unit against the product. */
+class ManualTest {
+    private static final Path ROOT = Path.of("..");
+    private static final Path README = ROOT.resolve("README.md");
+    private static final Path MANUAL = ROOT.resolve("agent/docs");
+    private static final List<String> PRODUCT_MODULES = List.of("protocol", "config", "ops-adapters", "agent");
+    private static final Pattern CODE = Pattern.compile("`([^`]+)`");
+    private static final Pattern LINK = Pattern.compile("\\]\\(([^):]+)\\)");
+    private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
+    private static final Pattern TYPED = Pattern.compile("(?m)^ *[a-z]?[#$] (?:agent/bin/)?(sfo .*)$");
+    private static final Pattern REPOSITORY_PATH =
+            Pattern.compile("\\.?(agent|protocol|config|ops-adapters|it-tests|ci|mvnw)(/\\S+)?");
+
+    /** These need a file or a third appliance that the fake agent lacks, so they are parsed but not run. */
+    private static final Pattern PARSED_ONLY =
+            Pattern.compile("sfo (share import|group replace|backup export|backup restore) .*");
+
+    @Test
+    void readmeHasAtMostAThousandWords() throws IOException {
+        assertThat(Files.readString(README).strip().split("\\s+", -1).length).isLessThanOrEqualTo(1000);
+    }
+
+    @Test
+    void readmeLinksEveryPageAndArchitectureLinksEveryDecision() throws IOException {
+        assertThat(files(MANUAL, ".md")).isNotEmpty().allSatisfy(page -> {
+            Path index = page.startsWith(MANUAL.resolve("adr")) ? MANUAL.resolve("architecture.md") : README;
+            assertThat(all(LINK, prose(index)).stream().map(index::resolveSibling))
+                    .as("links in %s", index)
+                    .contains(page);
+        });
+    }
+
+    @Test
+    void exampleCommandsAreAccepted() throws IOException {
+        List<String> typed = new ArrayList<>();
+        for (Path page : pages()) {
+            typed.addAll(typed(Files.readString(page)));
+        }
+        assertThat(typed).hasSizeGreaterThan(10).allSatisfy(ManualTest::assertAccepted);
+    }
+
+    @Test
+    void linksLeadToExistingFilesAndHeadings() throws IOException {
+        for (Path page : pages()) {
+            for (String link : all(LINK, prose(page))) {
+                String[] parts = link.split("#", 2);
+                Path target = parts[0].isEmpty() ? page : page.resolveSibling(parts[0]);
+                assertThat(target).as("%s in %s", link, page).exists();
+                if (parts.length == 2) {
+                    assertThat(anchors(target)).as("%s in %s", link, page).contains(parts[1]);
+                }
+            }
+        }
+    }
+
+    @Test
+    void namedFilesAndTestsExist() throws IOException {
+        List<Path> testSources = new ArrayList<>(files(ROOT.resolve("it-tests/src"), ".java"));
+        for (String module : PRODUCT_MODULES) {
+            testSources.addAll(files(ROOT.resolve(module + "/src"), ".java"));
+        }
+        Set<String> sources = testSources.stream()
+                .map(file -> file.getFileName().toString().replace(".java", ""))
+                .collect(Collectors.toSet());
+        List<String> files = new ArrayList<>();
+        List<String> tests = new ArrayList<>();
+        for (Path page : pages()) {
+            for (String code : code(prose(page))) {
+                String first = code.split("\\s", -1)[0].replaceFirst("^\\./", "");
+                // Build output may not exist yet when this test runs.
+                if (REPOSITORY_PATH.matcher(first).matches() && !first.contains("/target/")) {
+                    files.add(first);
+                } else if (code.matches("\\w+(Test|IT)")) {
+                    tests.add(code);
+                }
+            }
+        }
+        assertThat(files)
+                .hasSizeGreaterThan(5)
+                .allSatisfy(file -> assertThat(ROOT.resolve(file)).exists());
+        assertThat(tests).hasSizeGreaterThan(5).isSubsetOf(sources);
+    }
+
+    @Test
+    void architecturePageNamesExistingClasses() throws IOException {
+        Set<String> classes = new TreeSet<>();
+        for (String module : PRODUCT_MODULES) {
+            files(ROOT.resolve(module + "/src"), ".java")
+                    .forEach(file -> classes.add(file.getFileName().toString().replace(".java", "")));
+        }
+        assertThat(code(prose(MANUAL.resolve("architecture.md"))).stream()
+                        .filter(name -> name.matches("[A-Z][a-z]\\w+")))
+                .hasSizeGreaterThan(20)
+                .isSubsetOf(classes);
+    }
+
+    @Test
+    void systemdUnitStartsTheAgentWithValidArguments() throws IOException {
+        String unit = Files.readString(ROOT.resolve("agent/systemd/sfo-agent.service"));
+        List<String> starts = all(Pattern.compile("(?m)^ExecStart=/opt/sfo/bin/(sfo .*)$"), unit);
+        assertThat(starts).hasSize(1).allSatisfy(ManualTest::assertAccepted);
+        assertThat(unit).contains("KillMode=process").doesNotContainPattern("(?m)^(Private|Protect|ReadWrite)");
+    }
+
+    private static void assertAccepted(String line) {
+        String[] argv = argv(line).toArray(String[]::new);
+        if (PARSED_ONLY.matcher(line).matches()) {
+            assertThatCode(() -> CommandRunner.tree(80, verb -> {}).parseArgs(Arrays.copyOfRange(argv, 1, argv.length)))
+                    .as(line)
+                    .doesNotThrowAnyException();
+            return;
+        }
+        String[] rest = Arrays.copyOfRange(argv, Math.min(2, argv.length), argv.length);
+        switch (argv[1]) {
+            case "agent" ->
+                assertThatCode(() -> new CommandLine(Main.class).parseArgs(rest))
+                        .as(line)
+                        .doesNotThrowAnyException();
+            case "demo" ->
+                assertThatCode(() -> new CommandLine(Demo.class).parseArgs(rest))
+                        .as(line)
+                        .doesNotThrowAnyException();
+            default ->
+                assertThat(situations()
+                                .map(agent -> outcome(agent, Arrays.copyOfRange(argv, 1, argv.length)))
+                                .toList())
+                        .as(line)
+                        .contains("0");
+        }
+    }
+
+    /** An example must succeed in one of these states: a pair, no volume, no group, a witness, a ZFS pool. */
+    private static Stream<FakeOperations> situations() {
+        FakeOperations noVolume = new FakeOperations();
+        noVolume.groups.set(
+                0, FakeOperations.view(FakeOperations.G1.withVolumes(List.of()).withTargets(List.of()), "a"));
+        FakeOperations noGroup = new FakeOperations();
+        noGroup.groups.clear();
+        FakeOperations withWitness = new FakeOperations();
+        withWitness.onlyVote = List.of("w");
+        FakeOperations withPool = new FakeOperations();
+        Volume tank = FakeOperations.G1.volumes().get(0);
+        Volume pool = new Volume(
+                "pool", 1L << 40, Volume.FileSystem.ZFS, tank.mode(), tank.onLinkLoss(), tank.port() + 1, Map.of());
+        withPool.groups.set(0, FakeOperations.view(FakeOperations.G1.withVolumes(List.of(tank, pool)), "a"));
+        return Stream.of(new FakeOperations(), noVolume, noGroup, withWitness, withPool);
+    }
+
+    private static String outcome(FakeOperations agent, String... argv) {
+        FakeConsole console = FakeConsole.script();
+        int exit = console.words(agent, argv);
+        return exit == 0 ? "0" : exit + ": " + console.err;
+    }
+
+    private static List<Path> pages() throws IOException {
+        return Stream.concat(Stream.of(README), files(MANUAL, ".md").stream()).toList();
+    }
+
+    private static List<Path> files(Path directory, String suffix) throws IOException {
+        try (Stream<Path> tree = Files.walk(directory)) {
+            return tree.filter(file -> file.toString().endsWith(suffix)).toList();
+        }
+    }
+
+    /** The page without its code blocks. */
+    private static String prose(Path page) throws IOException {
+        return Files.readString(page).replaceAll("(?s)```.*?```", "");
+    }
+
+    private static List<String> anchors(Path page) throws IOException {
+        return all(HEADING, prose(page)).stream()
+                .map(heading -> heading.toLowerCase(Locale.ROOT))
+                .map(heading -> heading.replaceAll("[^\\w -]", "").replace(' ', '-'))
+                .toList();
+    }
+
+    private static List<String> typed(String text) {
+        return all(TYPED, text.replaceAll("\\\\\n *", "")).stream()
+                .map(line -> line.replaceFirst("\\s+#.*", "").strip())
+                .toList();
+    }
+
+    private static List<String> code(String text) {
+        return all(CODE, text);
+    }
+
+    private static List<String> all(Pattern pattern, String text) {
+        return pattern.matcher(text).results().map(found -> found.group(1)).toList();
+    }
+
+    /** Splits a command line into arguments, honouring double quotes. */
+    private static List<String> argv(String line) {
+        Matcher each = Pattern.compile("\"([^\"]*)\"|(\\S+)").matcher(line);
+        return each.results().map(ManualTest::word).toList();
+    }
+
+    private static String word(MatchResult found) {
+        return found.group(1) == null ? found.group(2) : found.group(1);
+    }
+}

@@ -1,0 +1,171 @@
+package sfo.agent.rules.definition;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import sfo.agent.rules.Sample;
+import sfo.agent.rules.definition.Timetable.Entry;
+import sfo.agent.rules.definition.Timetable.Key;
+import sfo.protocol.model.AutoService;
+import sfo.protocol.model.Invalid;
+
+/** What is due, what was missed, and what has to wait. */
+class TimetableTest {
+    private static final Instant NOON = Sample.NOON;
+
+    /** Defined a day ago. */
+    private static Entry entry(String name, String volume, String schedule, Instant lastStart) {
+        AutoService service = Sample.scrub(name, volume, schedule, NOON.minus(Duration.ofDays(1)));
+        return new Entry("files", service, Optional.of(lastStart), false, false);
+    }
+
+    private static Entry running(String name, String volume) {
+        Entry e = entry(name, volume, "0 * * * *", NOON.minusSeconds(30));
+        return new Entry(e.group(), e.service(), e.lastStart(), true, false);
+    }
+
+    private static Timetable.Turn turn(Entry... entries) {
+        return Timetable.turn(List.of(entries), NOON);
+    }
+
+    private static List<Key> keys(String... names) {
+        return List.of(names).stream().map(n -> new Key("files", n)).toList();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            30 3 * * *   | UTC           | 2026-05-04T12:00:00Z | 2026-05-05T03:30:00Z
+            30 3 * * *   | Europe/Berlin | 2026-05-04T12:00:00Z | 2026-05-05T01:30:00Z
+            30 3 * * *   | Europe/Berlin | 2026-12-04T12:00:00Z | 2026-12-05T02:30:00Z
+            0 4 * * 0    | UTC           | 2026-05-04T12:00:00Z | 2026-05-10T04:00:00Z
+            0 4 * * 7    | UTC           | 2026-05-04T12:00:00Z | 2026-05-10T04:00:00Z
+            */5 * * * *  | UTC           | 2026-05-04T12:00:00Z | 2026-05-04T12:05:00Z
+            0 0 29 2 *   | UTC           | 2026-05-04T12:00:00Z | 2028-02-29T00:00:00Z
+            @daily       | UTC           | 2026-05-04T12:00:00Z | 2026-05-05T00:00:00Z
+            """)
+    void aScheduleIsMeantInItsTimeZone(String schedule, String zone, Instant after, Instant next) {
+        assertThat(Timetable.next(schedule, zone, after)).contains(next);
+    }
+
+    /** On 2026-03-29 there is no 02:30 in Berlin; on 2026-10-25 there are two. */
+    @Test
+    void changesOfTheClockNeitherLoseADayNorRunItTwice() {
+        List<Instant> due = new java.util.ArrayList<>();
+        for (String from : List.of("2026-03-28T00:00:00Z", "2026-10-24T00:00:00Z")) {
+            Instant at = Instant.parse(from);
+            for (int i = 0; i < 3; i++) {
+                at = Timetable.next("30 2 * * *", "Europe/Berlin", at).orElseThrow();
+                due.add(at);
+            }
+        }
+        assertThat(due.subList(0, 3)).first().isEqualTo(Instant.parse("2026-03-28T01:30:00Z"));
+        for (int i = 1; i < 3; i++) {
+            assertThat(Duration.between(due.get(i - 1), due.get(i)))
+                    .isBetween(Duration.ofHours(22), Duration.ofHours(48));
+            assertThat(Duration.between(due.get(i + 2), due.get(i + 3)))
+                    .isBetween(Duration.ofHours(23), Duration.ofHours(26));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"noon", "* * * *", "0 25 * * *", "0 3 * * * *", "@never", "0 3 * * mon-blue"})
+    void whatIsNoScheduleIsRefused(String text) {
+        assertThatThrownBy(() -> Timetable.next(text, "UTC", NOON))
+                .isInstanceOf(Invalid.class)
+                .hasMessageContaining('"' + text + '"')
+                .hasMessageContaining("five fields");
+    }
+
+    @Test
+    void whatIsDueStartsAndTheRestIsLookedAtWhenItsTimeComes() {
+        Timetable.Turn turn = turn(
+                entry("due", "tank", "0 12 * * *", NOON.minusSeconds(100)),
+                entry("soon", "pool", "5 12 * * *", NOON.minusSeconds(100)),
+                entry("later", "pool", "0 13 * * *", NOON.minusSeconds(100)));
+        assertThat(turn.start()).isEqualTo(keys("due"));
+        assertThat(turn.look()).contains(NOON.plusSeconds(300));
+    }
+
+    @Test
+    void whatHasRunIsNotDueAgain() {
+        Timetable.Turn turn = turn(entry("due", "tank", "0 12 * * *", NOON));
+        assertThat(turn.start()).isEmpty();
+        assertThat(turn.look()).contains(NOON.plus(Duration.ofDays(1)));
+    }
+
+    @Test
+    void whatWasDueBeforeItWasDefinedOrEnabledIsNotMissed() {
+        AutoService made = Sample.scrub("s", "tank", "0 * * * *", NOON.minusSeconds(60));
+        Entry fresh = new Entry("files", made, Optional.empty(), false, false);
+        Entry older = new Entry("files", made, Optional.of(NOON.minus(Duration.ofDays(9))), false, false);
+        for (Entry entry : List.of(fresh, older)) {
+            Timetable.Turn turn = Timetable.turn(List.of(entry), NOON.minusSeconds(30));
+            assertThat(turn.start()).isEmpty();
+            assertThat(turn.look()).contains(NOON);
+        }
+    }
+
+    @Test
+    void twoNeverStartOnOneVolumeNorWhileOneRunsThere() {
+        Entry first = entry("first", "tank", "59 11 * * *", NOON.minus(Duration.ofHours(2)));
+        Entry second = entry("second", "tank", "0 12 * * *", NOON.minus(Duration.ofHours(2)));
+        Entry other = entry("other", "pool", "0 12 * * *", NOON.minus(Duration.ofHours(2)));
+        assertThat(turn(second, first, other).start()).isEqualTo(keys("first", "other"));
+        assertThat(turn(second, running("x", "tank"), other).start()).isEqualTo(keys("other"));
+        Entry elsewhere = new Entry("web", second.service(), second.lastStart(), false, false);
+        assertThat(turn(first, elsewhere).start()).containsExactly(new Key("files", "first"), new Key("web", "second"));
+    }
+
+    /** Three days of an hourly service are one run. */
+    @Test
+    void whatWasMissedRunsOnceAndOneAfterTheOther() {
+        Instant before = NOON.minus(Duration.ofDays(3));
+        Entry hourly = old("hourly", "tank", "30 * * * *", before);
+        Entry daily = old("daily", "pool", "0 3 * * *", before.minusSeconds(1));
+        Entry another = old("another", "disk", "0 3 * * *", before);
+        assertThat(turn(daily, another, hourly).start()).isEqualTo(keys("hourly"));
+        assertThat(turn(daily, another, running("hourly", "tank")).start()).isEmpty();
+        Entry ran = old("hourly", "tank", "30 * * * *", NOON);
+        assertThat(turn(daily, another, ran).start()).isEqualTo(keys("another"));
+        assertThat(turn(daily, another, ran).look()).contains(NOON.plusSeconds(1800));
+    }
+
+    /** Defined long ago. */
+    private static Entry old(String name, String volume, String schedule, Instant lastStart) {
+        AutoService service = Sample.scrub(name, volume, schedule, NOON.minus(Duration.ofDays(90)));
+        return new Entry("files", service, Optional.of(lastStart), false, false);
+    }
+
+    @Test
+    void whatIsDueInTimeDoesNotWaitForWhatWasMissed() {
+        Entry missed = old("missed", "tank", "0 3 * * *", NOON.minus(Duration.ofDays(3)));
+        Entry due = entry("due", "pool", "0 12 * * *", NOON.minus(Duration.ofHours(2)));
+        assertThat(turn(missed, due).start()).isEqualTo(keys("missed", "due"));
+        assertThat(turn(missed, due, running("x", "disk")).start()).isEqualTo(keys("due"));
+    }
+
+    @Test
+    void atMostSoManyRunAtOnce() {
+        Entry[] all = new Entry[Timetable.AT_ONCE + 2];
+        for (int i = 0; i < all.length; i++) {
+            all[i] = entry("s" + i, "v" + i, "0 12 * * *", NOON.minus(Duration.ofHours(2)));
+        }
+        assertThat(turn(all).start()).hasSize(Timetable.AT_ONCE);
+    }
+
+    @Test
+    void whatIsDisabledOrSuspendedIsNeverDue() {
+        Entry due = entry("due", "tank", "0 12 * * *", NOON.minus(Duration.ofHours(2)));
+        Entry off = new Entry("files", due.service().enabled(false, NOON), due.lastStart(), false, false);
+        Entry suspended = new Entry("files", due.service(), due.lastStart(), false, true);
+        assertThat(turn(off, suspended)).isEqualTo(new Timetable.Turn(List.of(), Optional.empty()));
+    }
+}

@@ -1,0 +1,146 @@
+package sfo.agent.rules.readiness;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import sfo.agent.rules.Sample;
+import sfo.protocol.control.Views.PluginView;
+import sfo.protocol.control.Views.SurveyView;
+import sfo.protocol.model.Feature;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Lease;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.Share;
+import sfo.protocol.model.Volume;
+import sfo.protocol.plan.Resource;
+
+class PrerequisitesTest {
+    private static final GroupDefinition SMB_ON_EXT4 = Sample.group()
+            .withVolumes(List.of(Sample.on(Volume.FileSystem.EXT4, Sample.volume("tank"))))
+            .withShares(List.of(Sample.smb("docs", 1)));
+    private static final PluginView NO_XFS = lacking(Volume.XFS_PLUGIN, "mkfs.xfs: apt-get install xfsprogs");
+    private static final PluginView NO_GANESHA = lacking(
+            "NfsServer",
+            "ganesha.nfsd: apt-get install nfs-ganesha nfs-ganesha-vfs",
+            "rpcbind: apt-get install rpcbind");
+
+    private static PluginView lacking(String plugin, String... lacks) {
+        return new PluginView(plugin, "any", "", false, List.of(lacks));
+    }
+
+    private static SurveyView survey(PluginView... plugins) {
+        return new SurveyView("b", List.of(), List.of(plugins), false, List.of("a"), List.of(), Feature.supported());
+    }
+
+    @Test
+    void anSmbOnlyExt4GroupNeedsNoOtherServerOrFileSystem() {
+        SurveyView b = survey(
+                NO_XFS, NO_GANESHA, lacking(Volume.BTRFS_TOOLS_PLUGIN, "mkfs.btrfs"), lacking("OfANewerAgent", "tool"));
+        assertThat(Prerequisites.toJoin(SMB_ON_EXT4, b)).isEmpty();
+        assertThat(Prerequisites.toFailOver(SMB_ON_EXT4, b, "a")).isEmpty();
+    }
+
+    @Test
+    void onlyTheBuiltInMirrorNeedsQemu() {
+        assertThat(Prerequisites.uses(SMB_ON_EXT4, "PrimaryVolume")).isTrue();
+        GroupDefinition others =
+                SMB_ON_EXT4.withVolumes(List.of(Sample.shared("a"), Sample.subvolume("b"), Sample.dataset("c")));
+        assertThat(Prerequisites.uses(others, "PrimaryVolume")).isFalse();
+    }
+
+    @Test
+    void everyKindOfResourceHasARule() {
+        GroupDefinition everything = Sample.group()
+                .withVolumes(List.of(
+                        Sample.volume("tank"),
+                        Sample.on(Volume.FileSystem.ZFS, Sample.volume("pool")),
+                        new Volume(
+                                "fast",
+                                1L << 30,
+                                Volume.FileSystem.EXT4,
+                                Volume.Mode.ASYNCHRONOUS,
+                                Volume.LinkLoss.SOLO,
+                                10811,
+                                Map.of())))
+                .withTargets(List.of(Sample.target("vm", 1)))
+                .withServices(List.of(Sample.scrub("scrub", "tank", "@daily", Sample.NOON)))
+                .withLease(Optional.of(new Lease(5)));
+        assertThat(Resource.class.getPermittedSubclasses())
+                .allMatch(kind -> Prerequisites.uses(everything, kind.getSimpleName()));
+    }
+
+    @Test
+    void allMissingPackagesAreInOneCommand() {
+        assertThat(Prerequisites.toFailOver(Sample.group(), survey(NO_XFS, NO_GANESHA), "a"))
+                .containsExactly(new Reason(
+                        "ADAPTER-LACKS",
+                        Weight.BLOCKS,
+                        "b lacks mkfs.xfs, ganesha.nfsd, rpcbind",
+                        "on b, run: apt-get install nfs-ganesha nfs-ganesha-vfs rpcbind xfsprogs"));
+    }
+
+    @Test
+    void remarksAndOtherRemediesStayOutOfTheCommand() {
+        Reason reason = Prerequisites.reason(
+                        "b",
+                        List.of("zpool: apt-get install zfsutils-linux (or zfs-fuse)", "/dev/fuse: modprobe fuse"),
+                        Weight.BLOCKS)
+                .orElseThrow();
+        assertThat(reason.mend()).endsWith("apt-get install zfsutils-linux");
+        assertThat(reason.text()).contains("zfs-fuse", "modprobe fuse");
+    }
+
+    @Test
+    void toolsMissingOnTheActiveApplianceOnlyWarn() {
+        assertThat(Prerequisites.toFailOver(Sample.group(), survey(NO_XFS), "b"))
+                .extracting(Reason::weight)
+                .containsExactly(Weight.WARNS);
+    }
+
+    @Test
+    void aChangeIsRefusedOnlyForWhatItAdds() {
+        GroupDefinition nfs = Sample.group().withShares(List.of(Sample.nfs("one", 1)));
+        List<SurveyView> b = List.of(survey(NO_XFS, NO_GANESHA));
+        assertThat(Prerequisites.toChange(nfs, nfs.withShares(List.of(Sample.nfs("one", 1), Sample.smb("two", 2))), b))
+                .isEmpty();
+        assertThat(Prerequisites.toChange(nfs, nfs.withShares(List.of(Sample.nfs("one", 1), Sample.nfs("two", 2))), b))
+                .extracting(Reason::text)
+                .containsExactly("b lacks ganesha.nfsd, rpcbind");
+    }
+
+    @Test
+    void anOlderMemberThatWouldRefuseTheFailoverMustBeUpgraded() {
+        SurveyView older = new SurveyView("b", List.of(), List.of(NO_GANESHA));
+        assertThat(Prerequisites.toJoin(SMB_ON_EXT4, older))
+                .extracting(Reason::code)
+                .containsExactly("UPGRADE-NEEDED");
+        assertThat(Prerequisites.toFailOver(SMB_ON_EXT4, older, "a"))
+                .extracting(Reason::weight)
+                .containsExactly(Weight.BLOCKS);
+    }
+
+    @Test
+    void newShareOptionsWaitForTheUpgradeOfEveryMember() {
+        GroupDefinition after = Sample.group()
+                .withShares(List.of(new Share(
+                        "x",
+                        Share.Protocol.SMB,
+                        "tank",
+                        "",
+                        false,
+                        false,
+                        List.of(),
+                        9,
+                        Map.of("follow symlinks", "no"))));
+        SurveyView older = new SurveyView("b", List.of(), List.of());
+        SurveyView current =
+                new SurveyView("a", List.of(), List.of(), false, List.of(), List.of(), Feature.supported());
+        assertThat(Prerequisites.toChange(Sample.group(), after, List.of(current, older)))
+                .extracting(Reason::code)
+                .containsExactly(Prerequisites.UPGRADE_NEEDED);
+    }
+}

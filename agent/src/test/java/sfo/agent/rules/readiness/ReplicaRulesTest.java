@@ -1,0 +1,38 @@
+package sfo.agent.rules.readiness;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import sfo.agent.rules.Sample;
+import sfo.protocol.model.MirrorState;
+
+class ReplicaRulesTest {
+    private static MirrorState state(MirrorState.Role role, String link) {
+        return new MirrorState(
+                "files",
+                "tank",
+                role,
+                Sample.claim(2, "c"),
+                MirrorState.Sync.REPLICATING,
+                Optional.empty(),
+                false,
+                0,
+                link,
+                "");
+    }
+
+    @Test
+    void oneMembersConfirmationDoesNotCountForAnother() {
+        Map<String, List<MirrorState>> reported = Map.of(
+                "a",
+                List.of(state(MirrorState.Role.SECONDARY, "old")),
+                "b",
+                List.of(state(MirrorState.Role.SECONDARY, "new")));
+        assertThat(ReplicaRules.unconfirmed(
+                        Sample.members("a", "b", "c", "d"), "c", state(MirrorState.Role.PRIMARY, "new"), reported))
+                .containsExactly("a", "d");
+    }
+}

@@ -1,0 +1,123 @@
+package sfo.ops.share.importer;
+
+import java.util.List;
+import java.util.stream.Stream;
+import sfo.ops.server.ShareDirectories;
+import sfo.protocol.model.Invalid;
+
+/**
+ * Samba's {@code hosts allow} and {@code hosts deny}. An allow list alone admits only its entries. With a deny list,
+ * Samba admits every client that is allowed or not denied (lib/util/access.c).
+ */
+record SmbHosts(List<String> allow, List<String> deny) {
+    private static final String ALLOW = "hosts allow";
+    private static final String DENY = "hosts deny";
+    private static final SmbHosts OPEN = new SmbHosts(List.of(), List.of());
+
+    /**
+     * Combines the lists of [global], which Samba checks for each connection, with those of the share.
+     *
+     * @throws Invalid if no client passes both, or one pair of lists cannot express the result
+     */
+    static SmbHosts effective(SmbSettings settings, List<String> lost, List<String> warnings) {
+        SmbHosts server = parse(settings.serverWide(ALLOW), settings.serverWide(DENY), lost, warnings);
+        SmbHosts both = server.and(parse(settings.get(ALLOW), settings.get(DENY), lost, warnings));
+        for (String entry : both.deny) {
+            if (!ShareDirectories.isPlain(entry)) {
+                throw new Invalid(DENY, entry, ShareDirectories.PLAIN);
+            }
+            if ((entry.startsWith("@") || settings.isYes("hostname lookups")) && !entry.matches("(?i)all|except")) {
+                deniedNetwork(entry);
+            }
+        }
+        return both;
+    }
+
+    private static SmbHosts parse(String allowed, String denied, List<String> lost, List<String> warnings) {
+        List<String> allow = SmbSettings.words(allowed);
+        List<String> deny = SmbSettings.words(denied);
+        if (hasExcept(allow)) {
+            throw new Invalid(
+                    ALLOW, allowed, "no EXCEPT: a share cannot exclude individual clients of an allowed network");
+        }
+        if (allow.isEmpty()) {
+            return new SmbHosts(allow, deny);
+        }
+        List<String> clients =
+                Clients.of(allow.stream().map(SmbHosts::standardForm).toList(), lost, warnings);
+        if (clients.isEmpty()) {
+            return OPEN;
+        }
+        boolean deniesRest =
+                !hasExcept(deny) && deny.stream().map(SmbHosts::standardForm).anyMatch(Clients::isEveryone);
+        return new SmbHosts(clients, deniesRest ? List.of() : deny);
+    }
+
+    /** Translates the forms that only Samba knows: {@code ALL}, and prefixes such as {@code 10.0.}. */
+    private static String standardForm(String entry) {
+        if (entry.matches("(\\d{1,3}\\.){1,3}")) {
+            int octets = entry.split("\\.").length;
+            return entry + "0.".repeat(3 - octets) + "0/" + 8 * octets;
+        }
+        return entry.equalsIgnoreCase("all") ? "*" : entry;
+    }
+
+    private SmbHosts and(SmbHosts other) {
+        if (equals(other) || equals(OPEN)) {
+            return other;
+        }
+        if (other.equals(OPEN)) {
+            return this;
+        }
+        if (deny.isEmpty()) {
+            return other.within(allow);
+        }
+        if (other.deny.isEmpty()) {
+            return within(other.allow);
+        }
+        List<String> denied =
+                Stream.concat(deny.stream(), other.deny.stream()).distinct().toList();
+        if (hasExcept(denied)) {
+            throw new Invalid(
+                    DENY, String.join(" ", denied), "no EXCEPT when [global] and the share have different lists");
+        }
+        // An allowed client overrides the merged deny list, so it must pass the other pair of lists too.
+        return new SmbHosts(
+                Stream.concat(admitted(other.allow).stream(), other.admitted(allow).stream())
+                        .distinct()
+                        .toList(),
+                denied);
+    }
+
+    private SmbHosts within(List<String> networks) {
+        List<String> admitted = admitted(networks);
+        if (admitted.isEmpty()) {
+            throw new Invalid(ALLOW, String.join(" ", networks), "a client that both [global] and the share admit");
+        }
+        return new SmbHosts(admitted, List.of());
+    }
+
+    /** The parts of these networks that pass the lists. */
+    private List<String> admitted(List<String> networks) {
+        List<String> allowed = Networks.intersection(networks, allow);
+        List<String> rest =
+                networks.stream().filter(network -> !allowed.contains(network)).toList();
+        if (deny.isEmpty() || rest.isEmpty()) {
+            return allowed;
+        }
+        List<String> denied = deny.stream().map(SmbHosts::deniedNetwork).toList();
+        return Stream.concat(allowed.stream(), Networks.difference(rest, denied).stream())
+                .distinct()
+                .toList();
+    }
+
+    private static String deniedNetwork(String entry) {
+        return Clients.address(standardForm(entry))
+                .orElseThrow(() -> new Invalid(
+                        DENY, entry, "an address or network, such as 10.0.0.0/24; host names are not resolved"));
+    }
+
+    private static boolean hasExcept(List<String> entries) {
+        return entries.stream().anyMatch("EXCEPT"::equalsIgnoreCase);
+    }
+}

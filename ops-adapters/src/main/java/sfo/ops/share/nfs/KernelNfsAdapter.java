@@ -1,0 +1,237 @@
+package sfo.ops.share.nfs;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import sfo.ops.api.Adapter;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.api.Lack;
+import sfo.ops.exec.Exec;
+import sfo.ops.exec.Tools;
+import sfo.ops.server.GroupServers;
+import sfo.ops.server.GroupServers.Server;
+import sfo.ops.server.RunFiles;
+import sfo.ops.server.ShareDirectories;
+import sfo.protocol.plan.Facts;
+import sfo.protocol.plan.Resource.NfsServer;
+
+/**
+ * Runs the kernel NFS server (NFSv3, 4.1, 4.2) for a group. In the group's network namespace the server has its own
+ * exports, recovery records, host name and threads, so an NFS server of the host is not affected. nfsdcld records
+ * which clients may reclaim state, in the resource's state directory. Share options use Ganesha's names, limited to
+ * those with an equivalent in exports(5).
+ *
+ * <p>Facts: {@code running} (yes or broken), {@code shares} in the format of {@link KernelExports#text}, and {@code
+ * exports} as the server reports them.
+ */
+public final class KernelNfsAdapter implements Adapter<NfsServer> {
+    private static final int PORT = 2049;
+    /** What was acknowledged as stable is on the volume, and recovery records are written as they arise. */
+    private static final Duration GRACE = Duration.ofMillis(100);
+
+    private static final String MOUNTD = "rpc.mountd";
+    /** Without one of these it answers no new client. */
+    private static final List<String> PROGRAMS = List.of("rpcbind", "nfsdcld", MOUNTD);
+
+    /** What the running server has loaded last. */
+    private static final String LOADED = "shares.loaded";
+    /** Missing while it starts, or a change is under way. */
+    private static final String READY = "ready";
+
+    /** The kernel takes no shorter lease; see {@link NfsConf#GRACE}. */
+    private static final String SETTINGS = """
+            [exports]
+            rootdir=%s
+            [nfsd]
+            threads=16
+            lease-time=10
+            grace-time=10
+            udp=n
+            [mountd]
+            port=20048
+            """.formatted(KernelExports.ROOT);
+
+    private final Exec exec;
+    private final GroupServers servers;
+
+    public KernelNfsAdapter(Exec exec, GroupServers servers) {
+        this.exec = exec;
+        this.servers = servers;
+    }
+
+    @Override
+    public Class<NfsServer> kind() {
+        return NfsServer.class;
+    }
+
+    @Override
+    public List<Lack> lacks() {
+        return Tools.lacks(
+                Map.of(
+                        "rpc.nfsd",
+                        "nfs-kernel-server",
+                        "nfsdcld",
+                        "nfs-kernel-server",
+                        MOUNTD,
+                        "nfs-kernel-server",
+                        "exportfs",
+                        "nfs-kernel-server",
+                        "rpcbind",
+                        "rpcbind",
+                        "nfs-cat",
+                        "libnfs-utils",
+                        "nsenter",
+                        "util-linux"),
+                false,
+                "nfsd");
+    }
+
+    private Server server(NfsServer resource) {
+        return servers.server(resource.group(), "nfs");
+    }
+
+    /** The kernel serves on when all programs have ended. */
+    private boolean serves(NfsServer resource, Call call) throws HostException {
+        return Files.exists(GroupServers.namespace(resource.group())) && servers.listens(resource.group(), PORT, call);
+    }
+
+    @Override
+    public Facts inspect(NfsServer resource, Call call) throws HostException {
+        Server server = server(resource);
+        Map<String, Long> programs = servers.programs(server);
+        boolean serves = serves(resource, call);
+        if (programs.isEmpty() && !serves) {
+            return Facts.NOTHING;
+        }
+        String loaded = RunFiles.read(server.file(LOADED));
+        Long mountd = programs.get(MOUNTD);
+        if (mountd == null
+                || !serves
+                || loaded.isEmpty()
+                || !Files.exists(server.file(READY))
+                || !programs.keySet().containsAll(PROGRAMS)) {
+            return Facts.of("running", "broken", "shares", loaded);
+        }
+        return Facts.of("running", "yes", "shares", loaded, "exports", exports(mountd));
+    }
+
+    /** Each client of an export has a line of its own there. */
+    private static String exports(long mountd) throws HostException {
+        return RunFiles.read(Path.of("/proc/" + mountd + "/root/var/lib/nfs/etab"))
+                .lines()
+                .map(line -> line.substring(1, Math.max(1, line.indexOf('\t'))))
+                .collect(Collectors.toCollection(TreeSet::new))
+                .stream()
+                .collect(Collectors.joining(" "));
+    }
+
+    @Override
+    public boolean holds(NfsServer resource, Facts facts) {
+        try {
+            KernelExports wanted = KernelExports.of(resource);
+            return facts.get("running").equals("yes")
+                    && facts.get("shares").equals(wanted.text())
+                    && facts.get("exports").equals(wanted.names());
+        } catch (HostException wrongResource) {
+            return false;
+        }
+    }
+
+    @Override
+    public void apply(NfsServer resource, Call call) throws HostException {
+        KernelExports wanted = KernelExports.of(resource);
+        ShareDirectories.require(resource.shares(), resource.mounts());
+        make(resource, wanted, call);
+    }
+
+    @Override
+    public void revert(NfsServer resource, Facts before, Call call) throws HostException {
+        if (before.isNothing()) {
+            stop(resource, call);
+        } else {
+            make(resource, KernelExports.parse(before.get("shares")), call);
+        }
+    }
+
+    /** The server exports these: changed in place if it can be, started anew otherwise. */
+    private void make(NfsServer resource, KernelExports wanted, Call call) throws HostException {
+        Server server = server(resource);
+        List<Path> seen = new ArrayList<>(List.of(Path.of(resource.state())));
+        resource.mounts().values().forEach(mount -> seen.add(Path.of(mount)));
+        Facts now = inspect(resource, call);
+        boolean inPlace = now.get("running").equals("yes")
+                && servers.hiddenFrom(server, seen).isEmpty();
+        if (!inPlace) {
+            stop(resource, call);
+            start(resource, server, wanted, seen, call);
+        } else if (!now.get("shares").equals(wanted.text())
+                || !now.get("exports").equals(wanted.names())) {
+            RunFiles.delete(server.file(READY));
+            tables(server, KernelExports.parse(now.get("shares")), wanted);
+            call.progress().accept("updating the NFS exports of " + server.group() + " without a restart");
+            String pid = "/proc/" + servers.programs(server).get(MOUNTD) + "/ns/";
+            exec.need(
+                    call,
+                    "nsenter",
+                    "--mount=" + pid + "mnt",
+                    "--net=" + pid + "net",
+                    "/bin/sh",
+                    script(server),
+                    "change",
+                    server.folder().toString());
+        }
+        RunFiles.write(server.file(LOADED), wanted.text());
+        RunFiles.write(server.file(READY), "");
+    }
+
+    private static void tables(Server server, KernelExports from, KernelExports to) throws HostException {
+        RunFiles.write(server.file("gone"), from.gone(to));
+        RunFiles.write(server.file("binds"), to.binds(from));
+        RunFiles.write(server.file("exports"), to.exports());
+    }
+
+    private String script(Server server) throws HostException {
+        return servers.script("kernel-nfs.sh", server).toString();
+    }
+
+    private void start(NfsServer resource, Server server, KernelExports wanted, List<Path> seen, Call call)
+            throws HostException {
+        Path state = Path.of(resource.state(), "nfsdcld");
+        RunFiles.folder(state, "rwx------");
+        tables(server, new KernelExports(List.of()), wanted);
+        servers.script("own-etc.sh", server);
+        RunFiles.write(server.file("nfs.conf"), SETTINGS);
+        List<String> command = List.of("unshare", "--uts", "/bin/sh", script(server), "start");
+        List<String> argv = new ArrayList<>(command);
+        argv.addAll(List.of(server.folder().toString(), server.group(), state.toString()));
+        servers.start(server, argv, seen, call);
+        servers.awaitListening(server, PORT, call);
+        while (!Files.exists(server.file(READY))) {
+            call.check("waiting for the kernel NFS server of " + server.group() + ": "
+                    + RunFiles.tail(server.file("output.log")));
+            RunFiles.pause();
+        }
+    }
+
+    private void stop(NfsServer resource, Call call) throws HostException {
+        Server server = server(resource);
+        boolean begun = Files.exists(server.folder()) || serves(resource, call);
+        servers.stop(server, GRACE, call); // first: one that is starting would start the kernel's yet
+        if (begun && Files.exists(GroupServers.namespace(resource.group()))) {
+            // by the script its folder is there again, until it holds on to nothing any more
+            List<String> argv = List.of("unshare", "--mount", "/bin/sh", script(server), "stop");
+            exec.need(call, GroupServers.inside(resource.group(), argv), "");
+            if (serves(resource, call)) {
+                throw new HostException("nsenter reported success, but the kernel NFS server of " + resource.group()
+                        + " is still running");
+            }
+            RunFiles.delete(server.folder());
+        }
+    }
+}

@@ -1,0 +1,113 @@
+package sfo.ops.share.smb;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.api.Lack;
+import sfo.ops.exec.Exec;
+import sfo.ops.exec.SecretFile;
+import sfo.ops.exec.Tools;
+import sfo.ops.server.GroupServers;
+import sfo.ops.server.GroupServers.Server;
+import sfo.ops.server.RunFiles;
+import sfo.protocol.control.Requests;
+import sfo.protocol.model.Domain;
+import sfo.protocol.plan.Resource.SmbServer;
+
+/**
+ * Makes a group's Samba server a member of an Active Directory domain. The server has its own winbindd and name
+ * servers, so the appliance need not be a domain member and may belong to another domain.
+ */
+public final class DomainMember {
+    /** Begins the line of an smb.conf that names them, for domain-member.sh. */
+    private static final String NAME_SERVERS = "sfo:name servers";
+
+    private final Exec exec;
+    private final GroupServers servers;
+
+    public DomainMember(Exec exec, GroupServers servers) {
+        this.exec = exec;
+        this.servers = servers;
+    }
+
+    public static List<Lack> lacks() {
+        List<Lack> lacks = Tools.lacks(Map.of("winbindd", "winbind", "net", "samba-common-bin"));
+        if (Stream.of("/lib/x86_64-linux-gnu", "/usr/lib/x86_64-linux-gnu", "/usr/lib64", "/usr/lib")
+                .noneMatch(folder -> Files.exists(Path.of(folder, "libnss_winbind.so.2")))) {
+            lacks.add(new Lack("the library libnss_winbind.so.2", "apt-get install libnss-winbind"));
+        }
+        return lacks;
+    }
+
+    /** Of the section {@code global}. Sources: smb.conf(5), idmap_rid(8). */
+    static Map<String, String> settings(Domain domain) {
+        Map<String, String> all = new LinkedHashMap<>();
+        all.put("workgroup", domain.workgroup());
+        all.put("server role", "member server");
+        all.put("security", "ads");
+        all.put("realm", domain.realm());
+        all.put(NAME_SERVERS, String.join(" ", domain.nameServers()));
+        // the number of an account follows from its SID; those of other domains are handed out, and kept on the volume
+        all.put("idmap config " + domain.workgroup() + " : backend", "rid");
+        all.put("idmap config " + domain.workgroup() + " : range", "10000000-99999999");
+        all.put("idmap config * : range", "9000000-9999999");
+        // a replica that is behind would have a former one
+        all.put("machine password timeout", "0");
+        // it starts before the interface opens, and finds no controller then
+        all.put("winbind reconnect delay", "1");
+        return all;
+    }
+
+    /** Whether that smb.conf is a member's. */
+    static boolean isOne(String config) {
+        return config.lines().anyMatch(line -> line.strip().startsWith(NAME_SERVERS));
+    }
+
+    /** Its words, for a server whose smb.conf is in its folder. */
+    static List<String> script(GroupServers servers, Server server, String verb) throws HostException {
+        servers.script("own-etc.sh", server);
+        return List.of(
+                "/bin/sh",
+                servers.script("domain-member.sh", server).toString(),
+                verb,
+                server.folder().toString());
+    }
+
+    /** See {@link sfo.ops.api.Host#join}. One at a time: they share a folder. */
+    public synchronized String join(Requests.Join join, Path state, Call call) throws HostException {
+        List<String> password = SecretFile.lines(Path.of(join.password()));
+        if (password.size() != 1 || password.get(0).isEmpty()) {
+            throw new HostException(join.password() + ": expected one line containing the password of " + join.user());
+        }
+        Server server = servers.server(join.group(), "join");
+        SmbServer member =
+                new SmbServer(join.group(), List.of(), Map.of(), state.toString(), Optional.of(join.domain()));
+        try {
+            SmbConf.makeState(state);
+            SmbConf.write(server, SmbConf.render(member, server.folder()));
+            List<String> argv = new ArrayList<>(script(servers, server, "join"));
+            argv.add(join.user());
+            Exec.Output output = exec.run(call, servers.inView(server, argv, List.of(state)), password.get(0) + "\n");
+            String said = (output.out() + output.err()).strip().replaceAll("\\s+", " ");
+            if (!output.ok() || !said.contains("Joined '")) {
+                throw new HostException("net ads join failed as user " + join.user() + " with name servers "
+                        + String.join(", ", join.domain().nameServers()) + ": " + said);
+            }
+            exec.need(call, "sync", "--file-system", state.toString());
+            return "group " + join.group() + " joined domain " + join.domain().realm() + " as "
+                    + SmbConf.netbiosName(join.group())
+                    + (said.contains("DNS update failed")
+                            ? "; the DNS update failed, so add this name to DNS manually"
+                            : "");
+        } finally {
+            RunFiles.delete(server.folder());
+        }
+    }
+}

@@ -1,0 +1,82 @@
+package sfo.ops.volume.drbd;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.Volume;
+
+/** Reports DRBD settings that can lose or stall writes. */
+final class DrbdFindings {
+    private DrbdFindings() {}
+
+    static List<Reason> of(String group, Volume volume, DrbdSettings settings) {
+        String resource = DrbdVolume.resource(volume);
+        String subject = "DRBD resource " + resource + " of volume " + group + "/" + volume.name();
+        String adjust = " on both appliances, then run: drbdadm adjust " + resource;
+        List<Reason> reasons = new ArrayList<>();
+        List<DrbdPeer> replicas = settings.replicas(volume);
+        if (replicas.size() > 1) {
+            reasons.add(new Reason(
+                    "DRBD-PEER-UNKNOWN",
+                    Weight.LOSSY,
+                    subject + " has several peers with a disk, "
+                            + replicas.stream().map(DrbdPeer::name).sorted().toList()
+                            + ", and their names do not identify the other appliance. The state shown may be another peer's",
+                    "Use the appliance names as DRBD host names. To fail over now, check drbdadm status " + resource
+                            + " and use --accept-loss"));
+        }
+        for (DrbdPeer peer : replicas) {
+            String protocol = peer.value("protocol").toUpperCase(Locale.ROOT);
+            if (protocol.equals("A") || protocol.equals("B")) {
+                reasons.add(new Reason(
+                        "MIRROR-ASYNC",
+                        Weight.LOSSY,
+                        subject + " uses protocol " + protocol
+                                + ", which acknowledges writes before they are on the replica's disk. A failover can lose them",
+                        "Fail over with --accept-loss. To prevent future loss, set protocol C" + adjust));
+            }
+            if (peer.value("fencing").equals("resource-and-stonith")) {
+                reasons.add(stall(
+                        subject + " has fencing resource-and-stonith, so after losing the replica, writes stall"
+                                + " until the fence-peer handler succeeds",
+                        "Test the handler, or set fencing resource-only" + adjust));
+            }
+            if (needsEveryNode(peer.value("quorum"), settings.peers().size() + 1)) {
+                reasons.add(stall(
+                        subject + " has quorum " + peer.value("quorum") + ", so writes "
+                                + (peer.value("on-no-quorum").equals("io-error") ? "fail" : "stall")
+                                + " for as long as the replica is lost",
+                        "Configure a diskless tiebreaker and quorum majority" + adjust));
+            }
+        }
+        if (settings.peers().stream()
+                .anyMatch(peer -> !peer.diskless() && peer.value("ko-count").equals("0"))) {
+            reasons.add(stall(
+                    subject + " has ko-count 0, so a hung replica stalls writes indefinitely",
+                    "Set ko-count 7 in the net section" + adjust));
+        }
+        return reasons;
+    }
+
+    static Reason noQuorum(String resource) {
+        return new Reason(
+                "DRBD-NO-QUORUM",
+                Weight.BLOCKS,
+                "DRBD resource " + resource + " has no quorum on this appliance and cannot be promoted",
+                "Run drbdadm adjust " + resource
+                        + " on every DRBD node. If the other appliance is off, run here: drbdsetup"
+                        + " resource-options " + resource + " --quorum=off");
+    }
+
+    private static boolean needsEveryNode(String quorum, int nodes) {
+        return quorum.equals("all")
+                || quorum.equals(String.valueOf(nodes))
+                || (quorum.equals("majority") && nodes == 2);
+    }
+
+    private static Reason stall(String text, String remedy) {
+        return new Reason("DRBD-MAY-STALL", Weight.WARNS, text, remedy);
+    }
+}

@@ -1,0 +1,508 @@
+package sfo.ops.volume.drbd;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.ops.api.Adapter;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.api.Lack;
+import sfo.ops.exec.Exec;
+import sfo.ops.exec.Tools;
+import sfo.ops.volume.Backing;
+import sfo.ops.volume.DiskIdFile;
+import sfo.ops.volume.Mirror;
+import sfo.ops.volume.MirroredAdapter;
+import sfo.ops.volume.SplitBrainCopy;
+import sfo.ops.volume.fs.FileSystems;
+import sfo.ops.volume.state.Claims;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordFile;
+import sfo.ops.volume.state.RecordStamps;
+import sfo.ops.volume.state.Unrecorded;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Target;
+import sfo.protocol.model.Volume;
+import sfo.protocol.plan.Resource;
+
+/**
+ * The mirror for volumes on DRBD. The kernel replicates the data and tracks the state of each replica. This class
+ * queries that state and connects a resource only to the primary that holds the claim. It never chooses between two
+ * diverged replicas.
+ */
+public final class DrbdMirror implements Mirror, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(DrbdMirror.class);
+    private static final Duration LOOK = Duration.ofSeconds(5);
+    private static final Pattern RESOURCE = Pattern.compile(" name:(\\S+)");
+    /** One change is told in several lines. */
+    private static final long LINES_TAKE_MILLIS = 50;
+
+    private final Path data;
+    private final String address;
+    private final Exec exec;
+    private final Map<String, DrbdVolume> sides = new ConcurrentHashMap<>();
+    private final List<BiConsumer<String, String>> listeners = new CopyOnWriteArrayList<>();
+    private final ScheduledThreadPoolExecutor watcher;
+    private final ScheduledFuture<?> ticking;
+    /** Resources of which the kernel has told since they were looked at. */
+    private final Set<String> told = ConcurrentHashMap.newKeySet();
+
+    /** Only the watcher touches it. */
+    private @Nullable Process events;
+
+    /**
+     * @param data folder of durable records, and of copies of what a side had alone
+     * @param address this appliance's, for people
+     */
+    public DrbdMirror(Path data, String address, Exec exec) {
+        this.data = data;
+        this.address = address;
+        this.exec = exec;
+        this.watcher = new ScheduledThreadPoolExecutor(
+                1,
+                work -> {
+                    Thread thread = new Thread(work, "drbd-watch");
+                    thread.setDaemon(true);
+                    return thread;
+                },
+                // what the kernel tells while this is closed
+                new ThreadPoolExecutor.DiscardPolicy());
+        try {
+            RecordFile.all(data).forEach(file -> side(file.group, file.volume));
+        } catch (HostException e) {
+            LOG.warn("Cannot monitor the DRBD volumes of this appliance: {}", e.getMessage());
+        }
+        ticking = watcher.scheduleWithFixedDelay(this::tick, 0, 1, TimeUnit.SECONDS);
+    }
+
+    /** One process tells of all resources. While it does not run, each is asked. */
+    private void tick() {
+        boolean listens = events != null && events.isAlive();
+        if (!listens && !sides.isEmpty()) {
+            try {
+                events = exec.follow(List.of("drbdsetup", "events2"), this::hear);
+            } catch (HostException e) {
+                LOG.debug("Cannot read the DRBD status: {}", e.getMessage());
+            }
+        }
+        sides.forEach((name, side) -> look(name, side, record -> !listens));
+    }
+
+    private void hear(String event) {
+        Matcher name = RESOURCE.matcher(event);
+        if (name.find() && told.add(name.group(1))) {
+            var unused = watcher.schedule(() -> lookAt(name.group(1)), LINES_TAKE_MILLIS, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private void lookAt(String resource) {
+        told.remove(resource);
+        sides.forEach((name, side) ->
+                look(name, side, record -> DrbdVolume.resource(record.volume()).equals(resource)));
+    }
+
+    DrbdVolume side(String group, String volume) {
+        return sides.computeIfAbsent(
+                group + "/" + volume,
+                key -> new DrbdVolume(
+                        exec,
+                        new RecordFile(group, volume, data.resolve(group)),
+                        new DrbdDisk(exec, DiskIdFile.of(data, group, volume), group)));
+    }
+
+    /** What DRBD and the agent need here; nothing where no volume is on DRBD. */
+    public static List<Lack> lacks() {
+        return Tools.lacks(
+                Map.of("drbdadm", "drbd-utils", "drbdsetup", "drbd-utils", "modprobe", "kmod"), false, "drbd");
+    }
+
+    /** The device that is the volume while it is primary; empty if the volume is none of these. */
+    public Optional<Path> disk(String group, String volume) {
+        DrbdVolume side = sides.get(group + "/" + volume);
+        if (side == null) {
+            return Optional.empty();
+        }
+        synchronized (side) {
+            try {
+                return side.file.record().isPresent()
+                        ? Optional.of(device(side.file.need().volume(), Call.within(LOOK)))
+                        : Optional.empty();
+            } catch (HostException e) {
+                throw new IllegalStateException(e.getMessage(), e);
+            }
+        }
+    }
+
+    @Override
+    public Adapter<Resource.PrimaryVolume> primary() {
+        return new DrbdPrimary(this);
+    }
+
+    @Override
+    public Adapter<Resource.MirroredVolume> mirrored() {
+        return new MirroredAdapter(this, this::mirrorsTo, DrbdMirror::lacks, true);
+    }
+
+    private Optional<Target> mirrorsTo(String group, Volume volume, Call call) throws HostException {
+        MirrorState is = state(group, volume, call);
+        return is.role() == Role.PRIMARY && is.sync() == Sync.REPLICATING
+                ? side(group, volume.name()).file.record().flatMap(MirrorRecord::target)
+                : Optional.empty();
+    }
+
+    /**
+     * Records what became of a side since the last look: a link that is lost, and when.
+     *
+     * @param told whether the kernel may have changed it since
+     */
+    private void look(String name, DrbdVolume side, Predicate<MirrorRecord> told) {
+        try {
+            boolean changed = false;
+            synchronized (side) {
+                Optional<MirrorRecord> record = side.file.record();
+                if (record.filter(r -> told.test(r) || !record.equals(side.looked))
+                        .isPresent()) {
+                    changed = examine(side, Call.within(LOOK));
+                    side.looked = side.file.record();
+                } else if (record.filter(r -> r.sync() == Sync.REPLICATING).isPresent()) {
+                    side.file.alive(RecordStamps.now());
+                }
+            }
+            if (changed) {
+                String[] names = name.split("/", 2);
+                listeners.forEach(listener -> listener.accept(names[0], names[1]));
+            }
+        } catch (HostException | RuntimeException e) {
+            LOG.debug("Cannot inspect {}: {}", name, e.getMessage());
+        }
+    }
+
+    /** @return whether anything is another than before */
+    boolean examine(DrbdVolume side, Call call) throws HostException {
+        MirrorRecord record = side.file.need();
+        MirrorState is = side.state(record, call);
+        if (is.sync() == Sync.REPLICATING) {
+            side.file.alive(RecordStamps.now());
+        }
+        if (is.sync() == Sync.REPLICATING || (is.role() == Role.PRIMARY && is.sync() != Sync.FAILED)) {
+            try {
+                side.disk.learn(record.volume(), call);
+            } catch (HostException e) {
+                // The state must still be recorded. The next probe tries again.
+                LOG.warn("Cannot record the disk identity of {}/{}: {}", is.group(), is.volume(), e.getMessage());
+            }
+        }
+        boolean ended = record.role() == Role.PRIMARY && is.role() != Role.PRIMARY;
+        if (ended || is.sync() == Sync.FAILED || is.sync() == record.sync()) {
+            return false;
+        }
+        boolean stillBehind = is.sync() == Sync.SYNCING && record.sync() == Sync.SOLO;
+        side.file.save(
+                is.sync() == Sync.LOST
+                        ? record.was(is.role(), Sync.LOST, side.file.lastAlive(record), record.boot())
+                        : record.as(is.role(), is.sync(), stillBehind ? record.since() : RecordStamps.now()));
+        return true;
+    }
+
+    @Override
+    public MirrorState state(String group, Volume volume, Call call) throws HostException {
+        DrbdVolume side = side(group, volume.name());
+        synchronized (side) {
+            Optional<MirrorRecord> record = side.file.record();
+            if (record.isEmpty()) {
+                return Unrecorded.state(group, volume);
+            }
+            try {
+                examine(side, call);
+                return side.state(side.file.need(), call);
+            } catch (HostException e) {
+                MirrorRecord is = record.get();
+                return new MirrorState(
+                        group,
+                        volume.name(),
+                        is.role(),
+                        is.claim(),
+                        Sync.FAILED,
+                        Optional.of(is.since()),
+                        0,
+                        "",
+                        String.valueOf(e.getMessage()));
+            }
+        }
+    }
+
+    @Override
+    public List<Reason> findings(String group, Volume volume, Call call) {
+        DrbdVolume side = side(group, volume.name());
+        synchronized (side) {
+            return side.findings(volume, call);
+        }
+    }
+
+    @Override
+    public void create(String group, Volume volume, Call call) throws HostException {
+        register(group, volume, false, call);
+    }
+
+    /** This copy is going to be served, so it may have writes that its peer lacks, as after the loss of that peer. */
+    @Override
+    public void adopt(String group, Volume volume, Call call) throws HostException {
+        register(group, volume, true, call);
+    }
+
+    private void register(String group, Volume volume, boolean source, Call call) throws HostException {
+        DrbdVolume side = side(group, volume.name());
+        synchronized (side) {
+            boolean ours = side.file.record().isPresent();
+            if (!ours) {
+                side.disk.forget();
+            }
+            DrbdStatus now = side.up(volume, call);
+            boolean alone = !source && !ours && !now.isConnected() && side.wroteAlone(volume, call);
+            Optional<String> unfit = DrbdStates.unfit(DrbdVolume.resource(volume), now, ours, alone);
+            if (unfit.isPresent()) {
+                throw new HostException(unfit.get());
+            }
+            if (!ours && now.isStandAlone()) {
+                if (now.disk().equals("Diskless")) {
+                    // Connecting would attach the disk, unchecked.
+                    String resource = DrbdVolume.resource(volume);
+                    throw new HostException(
+                            "DRBD resource " + resource + " has no disk attached. Run: drbdadm attach " + resource);
+                }
+                if (now.isInconsistent()) {
+                    side.disk.requireBlank(volume, call);
+                }
+            }
+            side.connect(volume, call);
+            if (side.file.record().isEmpty()) {
+                side.file.save(MirrorRecord.fresh(group, volume));
+            }
+        }
+    }
+
+    /** One that has such a file system already keeps it, with all that is there. */
+    @Override
+    public void format(String group, Volume volume, Call call) throws HostException {
+        Path point = data.resolve(group).resolve(volume.name() + ".format");
+        FileSystems.makeIfNone(exec, device(volume, call), group, volume, point, call);
+    }
+
+    /** The device that is the volume while it is primary, by its number: links by name are udev's. */
+    private Path device(Volume volume, Call call) throws HostException {
+        return Path.of(DrbdVolume.admin(exec, volume, call, "sh-dev"));
+    }
+
+    @Override
+    public void destroy(String group, Volume volume, Call call) throws HostException {
+        DrbdVolume side = side(group, volume.name());
+        synchronized (side) {
+            if (side.file.record().isPresent()
+                    && side.status(volume, call).filter(DrbdStatus::isPrimary).isPresent()) {
+                throw new HostException("volume " + volume.name() + " of group " + group
+                        + " is primary on this appliance; release it first (sfo group destroy " + group + ")");
+            }
+            side.file.forget(); // the resource is not ours to remove
+            side.disk.forget();
+        }
+    }
+
+    @Override
+    public Target openTarget(String group, Volume volume, Claim claim, boolean equal, Call call) throws HostException {
+        DrbdVolume side = side(group, volume.name());
+        synchronized (side) {
+            DrbdStatus now = side.up(volume, call);
+            MirrorRecord record = side.file.need();
+            if (now.isPrimary()) {
+                throw new HostException("volume " + volume.name() + " is primary on this appliance under claim "
+                        + record.claim().tag() + " and cannot accept writes from another primary; release it first");
+            }
+            Claims.refuseStale(record, claim);
+            if (!now.isConnected() && !now.isInconsistent()) {
+                side.disk.requireSame(volume, call);
+            }
+            if (!now.isConnected() && !side.isDiscarding(now) && side.wroteAlone(volume, call)) {
+                keep(side, record, call);
+                side.giveUp(volume, call); // whoever asks was allowed to
+            }
+            boolean same = record.role() == Role.SECONDARY
+                    && record.claim().equals(claim)
+                    && !record.session().isEmpty();
+            String session = same ? record.session() : RecordStamps.newSession();
+            Sync sync = record.role() == Role.PRIMARY ? Sync.LOST : record.sync();
+            side.file.save(record.of(volume)
+                    .under(claim)
+                    .after(Optional.empty())
+                    .linked(session, "", Optional.empty())
+                    .as(Role.SECONDARY, sync, record.since()));
+            side.connect(volume, call);
+            return new Target(
+                    volume.name(),
+                    address,
+                    volume.port(),
+                    String.join("/", group, volume.name(), claim.tag(), session));
+        }
+    }
+
+    /** Copies what clients wrote here alone; a promotion that was taken back before it served left nothing of theirs. */
+    private void keep(DrbdVolume side, MirrorRecord record, Call call) throws HostException {
+        if (record.sync() != Sync.SOLO && record.role() != Role.PRIMARY) {
+            return;
+        }
+        SplitBrainCopy kept = side.kept;
+        if (kept == null || kept.failed() || !kept.isOf(record)) {
+            kept = SplitBrainCopy.begin(
+                    exec, below(side, record.volume(), call), data.resolve(record.group()), record, call);
+            side.kept = kept;
+        }
+        kept.need(call);
+        side.kept = null;
+    }
+
+    /** The disk below the resource, which can be read whatever its role. Its file system has all of it, whatever size the volume was given. */
+    private Backing below(DrbdVolume side, Volume volume, Call call) throws HostException {
+        long bytes = side.status(volume, call)
+                .map(DrbdStatus::bytes)
+                .filter(size -> size > 0)
+                .orElseThrow(() -> new HostException("DRBD resource " + DrbdVolume.resource(volume)
+                        + " reports no size; run: drbdadm up " + DrbdVolume.resource(volume)));
+        Volume whole = new Volume(
+                volume.name(),
+                bytes,
+                volume.fileSystem(),
+                volume.mode(),
+                volume.onLinkLoss(),
+                volume.port(),
+                volume.backing());
+        return new Backing(Path.of(side.admin(volume, call, "sh-ll-dev")), whole);
+    }
+
+    @Override
+    public void targetBegins(String group, Volume volume, Claim claim, Target target, Call call) throws HostException {
+        needReplicaOf(group, volume, claim); // DRBD itself records that the copy is not complete
+    }
+
+    @Override
+    public void targetSynced(String group, Volume volume, Claim claim, String link, Call call) throws HostException {
+        DrbdVolume side = side(group, volume.name());
+        synchronized (side) {
+            MirrorRecord record = side.file.need();
+            Claims.refuseStale(record, claim);
+            if (side.status(volume, call).filter(DrbdStatus::isEqual).isPresent() && record.role() != Role.PRIMARY) {
+                side.file.save(record.under(claim)
+                        .linked(link, "", Optional.empty())
+                        .as(Role.SECONDARY, Sync.REPLICATING, RecordStamps.now()));
+            }
+        }
+    }
+
+    private void needReplicaOf(String group, Volume volume, Claim claim) throws HostException {
+        MirrorRecord record = side(group, volume.name()).file.need();
+        if (record.role() != Role.SECONDARY || !record.claim().equals(claim)) {
+            throw new HostException("volume " + volume.name() + " is " + record.role() + " under claim "
+                    + record.claim().tag() + "; a copy under claim " + claim.tag() + " is refused");
+        }
+    }
+
+    /** DRBD connects again by itself, and copies what was written meanwhile. */
+    @Override
+    public void closeTarget(String group, Volume volume, boolean inOrder, Call call) throws HostException {
+        DrbdVolume side = side(group, volume.name());
+        synchronized (side) {
+            examine(side, call);
+        }
+    }
+
+    @Override
+    public void connect(
+            String group, Volume volume, Claim claim, Target target, boolean equal, OtherSide other, Call call)
+            throws HostException {
+        DrbdVolume side = side(group, volume.name());
+        synchronized (side) {
+            MirrorRecord record = side.file.need();
+            Claims.refuseStale(record, claim);
+            DrbdStatus now = side.up(volume, call);
+            if (!now.isPrimary()) {
+                throw new HostException("volume " + volume.name()
+                        + " is not primary on this appliance, so it cannot be mirrored from here");
+            }
+            if (!now.isConnected() && !equal) {
+                other.begins();
+            }
+            String session = target.export().substring(target.export().lastIndexOf('/') + 1);
+            side.file.save(record.of(volume).under(claim).linked(session, "", Optional.of(target)));
+            side.connect(volume, call);
+        }
+    }
+
+    @Override
+    public void serves(String group, Volume volume, Call call) throws HostException {
+        DrbdVolume side = side(group, volume.name());
+        synchronized (side) {
+            side.file.save(side.file.need().served());
+        }
+    }
+
+    @Override
+    public void disconnect(String group, Volume volume, Call call) throws HostException {
+        DrbdVolume side = side(group, volume.name());
+        synchronized (side) {
+            if (side.status(volume, call).filter(DrbdStatus::isPrimary).isPresent()) {
+                side.adminReplica(volume, call, "disconnect");
+                side.file.save(side.file.need().linked("", "", Optional.empty()));
+                examine(side, call);
+            }
+        }
+    }
+
+    /** Without a comparison: DRBD copies everything. */
+    @Override
+    public void distrust(String group, Volume volume, Call call) throws HostException {
+        DrbdVolume side = side(group, volume.name());
+        synchronized (side) {
+            side.adminReplica(volume, call, "invalidate-remote");
+        }
+    }
+
+    @Override
+    public List<Long> sums(String group, Volume volume, long first, int count, Call call) throws HostException {
+        return below(side(group, volume.name()), volume, call).sums(first, count, call);
+    }
+
+    @Override
+    public void watch(BiConsumer<String, String> listener) {
+        listeners.add(listener);
+    }
+
+    /** DRBD goes on. */
+    @Override
+    public void close() {
+        ticking.cancel(false);
+        watcher.execute(() -> {
+            if (events != null) {
+                events.destroy();
+            }
+        });
+        watcher.shutdown();
+    }
+}

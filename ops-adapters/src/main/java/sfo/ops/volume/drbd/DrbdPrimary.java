@@ -1,0 +1,169 @@
+package sfo.ops.volume.drbd;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import sfo.ops.api.Adapter;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.api.Lack;
+import sfo.ops.volume.state.Claims;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordStamps;
+import sfo.protocol.json.Json;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Reason;
+import sfo.protocol.plan.Facts;
+import sfo.protocol.plan.Resource.PrimaryVolume;
+
+/** Promotes a DRBD resource to primary, isolated from a former primary that is down or may return. */
+final class DrbdPrimary implements Adapter<PrimaryVolume> {
+    private final DrbdMirror mirror;
+
+    DrbdPrimary(DrbdMirror mirror) {
+        this.mirror = mirror;
+    }
+
+    @Override
+    public Class<PrimaryVolume> kind() {
+        return PrimaryVolume.class;
+    }
+
+    @Override
+    public List<Lack> lacks() {
+        return DrbdMirror.lacks();
+    }
+
+    @Override
+    public Facts inspect(PrimaryVolume resource, Call call) throws HostException {
+        DrbdVolume side = mirror.side(resource.group(), resource.volume().name());
+        synchronized (side) {
+            Optional<MirrorRecord> record = side.file.record();
+            if (record.isEmpty()) {
+                return Facts.NOTHING;
+            }
+            boolean primary = side.status(resource.volume(), call)
+                    .filter(DrbdStatus::isPrimary)
+                    .isPresent();
+            return record.get().role() == Role.PRIMARY
+                    ? Facts.of(
+                            "role",
+                            "primary",
+                            "claim",
+                            Json.text(record.get().claim()),
+                            "serving",
+                            primary ? "yes" : "no")
+                    : Facts.of("role", "replica");
+        }
+    }
+
+    @Override
+    public boolean holds(PrimaryVolume resource, Facts facts) {
+        return facts.get("role").equals("primary")
+                && facts.get("serving").equals("yes")
+                && facts.get("claim").equals(Json.text(resource.claim()));
+    }
+
+    @Override
+    public void apply(PrimaryVolume resource, Call call) throws HostException {
+        DrbdVolume side = mirror.side(resource.group(), resource.volume().name());
+        synchronized (side) {
+            MirrorRecord record = side.file.need();
+            Claims.refuseStale(record, resource.claim());
+            DrbdStatus now = side.up(resource.volume(), call);
+            if (now.disk().equals("Inconsistent") && !now.isPrimary()) {
+                throw new HostException(
+                        "volume " + resource.volume().name()
+                                + " is inconsistent: a resync did not finish, so this replica cannot be promoted. Bring the primary back online first");
+            }
+            if (!now.isPrimary()) {
+                side.disk.requireSame(resource.volume(), call);
+                if (!now.quorum()) {
+                    Reason reason = DrbdFindings.noQuorum(DrbdVolume.resource(resource.volume()));
+                    throw new HostException(reason.text() + ". " + reason.mend());
+                }
+            }
+            side.file.save(promoted(record, resource, now));
+            if (now.isPrimary()) {
+                return;
+            }
+            boolean handedOver = now.isEqual() && now.peerRole().equals("Secondary");
+            if (!handedOver && !now.connection().equals("StandAlone")) {
+                // by force: a former primary that is asked would have this side outdated, and a dead one is waited for
+                side.adminReplica(resource.volume(), call, "disconnect", "--force");
+            }
+            if (now.disk().equals("Outdated")) {
+                side.admin(resource.volume(), call, "primary", "--force"); // an operator accepted what it lacks
+            } else {
+                side.admin(resource.volume(), call, "primary");
+            }
+            if (side.status(resource.volume(), call)
+                    .filter(DrbdStatus::isPrimary)
+                    .isEmpty()) {
+                throw new HostException("drbdadm succeeded, but DRBD resource " + DrbdVolume.resource(resource.volume())
+                        + " is not primary");
+            }
+        }
+    }
+
+    private static MirrorRecord promoted(MirrorRecord record, PrimaryVolume resource, DrbdStatus now) {
+        MirrorRecord next = record.of(resource.volume()).under(resource.claim());
+        if (record.role() == Role.PRIMARY) {
+            return next;
+        }
+        Sync was = record.sync() == Sync.REPLICATING ? Sync.LOST : record.sync();
+        Instant since = RecordStamps.now();
+        boolean equal = now.isEqual() && now.peerRole().equals("Secondary");
+        return next.after(Optional.of(
+                        new MirrorRecord.Prior(Role.IDLE, record.claim(), was, record.since(), record.boot())))
+                .linked(equal ? RecordStamps.newSession() : "", "", Optional.empty())
+                .as(Role.PRIMARY, equal ? Sync.REPLICATING : Sync.SOLO, since);
+    }
+
+    @Override
+    public void revert(PrimaryVolume resource, Facts before, Call call) throws HostException {
+        DrbdVolume side = mirror.side(resource.group(), resource.volume().name());
+        synchronized (side) {
+            Optional<MirrorRecord> record = side.file.record();
+            if (record.isEmpty() || record.get().role() != Role.PRIMARY) {
+                return;
+            }
+            boolean stays = before.get("role").equals("primary")
+                    && !before.get("served").equals("yes");
+            if (stays) {
+                side.file.save(record.get().under(Json.read(before.get("claim"), Claim.class)));
+                if (before.get("serving").equals("yes")) {
+                    return;
+                }
+            }
+            Optional<DrbdStatus> now = side.status(resource.volume(), call);
+            if (now.filter(DrbdStatus::isPrimary).isPresent()) {
+                side.admin(resource.volume(), call, "secondary"); // says who holds it open
+            }
+            if (!stays) {
+                boolean equal = now.filter(DrbdStatus::isEqual).isPresent();
+                boolean served = before.get("served").equals("yes");
+                side.file.save(demoted(side, record.get(), equal, served, call));
+            }
+        }
+    }
+
+    /** @param served whether clients may have written to it: then it is no longer what it was before its promotion */
+    private static MirrorRecord demoted(DrbdVolume side, MirrorRecord record, boolean equal, boolean served, Call call)
+            throws HostException {
+        MirrorRecord next = record.linked("", "", Optional.empty()).after(Optional.empty());
+        if (equal) {
+            return next.as(Role.IDLE, Sync.CLEAN, RecordStamps.now());
+        }
+        Optional<MirrorRecord.Prior> prior = record.prior();
+        if (prior.isPresent() && !served) {
+            return next.again(prior.get());
+        }
+        // one that was mirrored until its power went has nothing that the other side lacks
+        return side.state(record, call).sync() == Sync.LOST
+                ? next.was(Role.IDLE, Sync.LOST, side.file.lastAlive(record), record.boot())
+                : next.as(Role.IDLE, Sync.SOLO, record.since());
+    }
+}

@@ -1,0 +1,128 @@
+package sfo.ops.volume.drbd;
+
+import java.util.Optional;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+
+/**
+ * Translates DRBD states into mirror states. A state that needs an administrator includes the command that repairs it;
+ * this class repairs nothing.
+ */
+final class DrbdStates {
+    private DrbdStates() {}
+
+    /**
+     * @param record what was recorded of this side
+     * @param now what the kernel says; empty while the resource is not up
+     * @param alone whether DRBD's own metadata tells of writes that the other side lacks
+     */
+    static MirrorState of(MirrorRecord record, Optional<DrbdStatus> now, boolean alone) {
+        String resource = record.volume().drbd().orElseThrow();
+        boolean primary = now.filter(DrbdStatus::isPrimary).isPresent();
+        if (record.role() == Role.PRIMARY && !primary) {
+            Sync ended = alone || record.sync() != Sync.REPLICATING ? Sync.SOLO : Sync.LOST;
+            String how = ended == Sync.SOLO ? "standalone" : "replicating";
+            return record.state(Role.IDLE, ended, 0, "was primary (" + how + ") when it stopped");
+        }
+        if (now.isEmpty()) {
+            return record.state(record.role(), lost(record), 0, "DRBD resource " + resource + " is not up");
+        }
+        return primary ? primary(record, now.get(), resource) : replica(record, now.get(), resource);
+    }
+
+    /**
+     * Why a resource cannot become a volume as it is, and what mends that.
+     *
+     * @param ours whether it is one already
+     * @param alone whether this side has writes that the other one lacks, and cannot get now
+     */
+    static Optional<String> unfit(String resource, DrbdStatus now, boolean ours, boolean alone) {
+        String why = "";
+        if (now.isPrimary() && !ours) {
+            why = " is already primary on this appliance; unmount it, then run: drbdadm secondary " + resource;
+        } else if (now.disk().equals("Inconsistent") && now.peerDisk().equals("Inconsistent")) {
+            why =
+                    " is Inconsistent on both appliances; on the appliance with the correct data, run: drbdadm primary --force "
+                            + resource + ", then drbdadm secondary " + resource;
+        } else if (alone) {
+            why =
+                    " is disconnected and has local writes that the peer does not have; run on both appliances: drbdadm adjust "
+                            + resource + "; after a split brain, run drbdadm connect --discard-my-data " + resource
+                            + " on the appliance whose writes you want to discard";
+        }
+        return why.isEmpty() ? Optional.empty() : Optional.of("DRBD resource " + resource + why);
+    }
+
+    private static MirrorState primary(MirrorRecord record, DrbdStatus now, String resource) {
+        if (record.role() != Role.PRIMARY) {
+            return record.state(
+                    Role.PRIMARY,
+                    Sync.FAILED,
+                    0,
+                    "DRBD resource " + resource
+                            + " was promoted outside the agent; to demote it, run: drbdadm secondary " + resource);
+        }
+        if (!now.disk().equals("UpToDate")) {
+            return record.state(Role.PRIMARY, Sync.FAILED, 0, disk(now, resource));
+        }
+        if (now.isEqual()) {
+            return record.state(Role.PRIMARY, Sync.REPLICATING, 0, "mirrored by DRBD resource " + resource);
+        }
+        if (now.isConnected()) {
+            return record.state(Role.PRIMARY, Sync.SYNCING, now.outOfSync(), "DRBD: " + now.replication());
+        }
+        String why = now.connection().equals("StandAlone") && !record.session().isEmpty()
+                ? dropped(resource)
+                : "DRBD: " + now.connection();
+        return record.state(Role.PRIMARY, Sync.SOLO, now.outOfSync(), why);
+    }
+
+    private static MirrorState replica(MirrorRecord record, DrbdStatus now, String resource) {
+        switch (now.disk()) {
+            case "UpToDate", "Consistent" -> {}
+            case "Inconsistent" -> {
+                return record.state(
+                        Role.SECONDARY,
+                        Sync.INCONSISTENT,
+                        now.outOfSync(),
+                        now.isConnected()
+                                ? "DRBD: " + now.replication()
+                                : "the resync was interrupted and resumes when the primary is back; to reconnect, run: drbdadm connect "
+                                        + resource);
+            }
+            case "Outdated" -> {
+                return record.state(
+                        Role.SECONDARY, Sync.OUTDATED, 0, "DRBD: Outdated, the primary continued without this replica");
+            }
+            default -> {
+                return record.state(record.role(), Sync.FAILED, 0, disk(now, resource));
+            }
+        }
+        if (now.isEqual()) {
+            return now.peerRole().equals("Primary")
+                    ? record.state(Role.SECONDARY, Sync.REPLICATING, 0, "")
+                    : record.state(record.role(), Sync.CLEAN, 0, "");
+        }
+        if (record.role() == Role.SECONDARY && now.connection().equals("StandAlone")) {
+            return record.state(Role.SECONDARY, Sync.FAILED, 0, dropped(resource));
+        }
+        return record.state(record.role(), lost(record), 0, "DRBD: " + now.connection());
+    }
+
+    private static Sync lost(MirrorRecord record) {
+        return record.sync() == Sync.REPLICATING ? Sync.LOST : record.sync();
+    }
+
+    private static String disk(DrbdStatus now, String resource) {
+        return "the disk of DRBD resource " + resource + " is " + now.disk()
+                + "; repair the disk, then run: drbdadm attach " + resource;
+    }
+
+    /** DRBD goes by itself to StandAlone for no other reason than these. */
+    private static String dropped(String resource) {
+        return "DRBD dropped the connection: the replicas have diverged (split brain) or their settings differ (see dmesg); on the appliance whose writes you want to discard, run: drbdadm connect --discard-my-data "
+                + resource + ", then on the other appliance: drbdadm connect " + resource;
+    }
+}

@@ -1,0 +1,102 @@
+package sfo.ops.volume.drbd;
+
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The kernel's status of a single-volume DRBD resource and its replica, in DRBD's terms. It is read from
+ * {@code drbdsetup events2 --now --statistics}, whose output is the same in DRBD 8.4 and 9 ({@code status --json}
+ * exists only in 9).
+ *
+ * @param connection {@code Connected}, {@code Connecting}, {@code StandAlone}, …
+ * @param replication {@code Off}, {@code Established}, {@code SyncSource}, {@code SyncTarget}, …
+ * @param outOfSync the number of bytes known to be out of sync
+ * @param bytes the size of the device
+ * @param quorum false only if DRBD 9 reports that quorum is lost
+ */
+public record DrbdStatus(
+        String role,
+        String connection,
+        String peerRole,
+        String disk,
+        String peerDisk,
+        String replication,
+        long outOfSync,
+        long bytes,
+        boolean quorum) {
+    private static final Pattern NODE = Pattern.compile(" peer-node-id:(\\d+)");
+
+    /** Empty if the resource is not up. */
+    public static Optional<DrbdStatus> parse(String events) {
+        return parse(events, Set.of());
+    }
+
+    /** Of several peers, describes the one that is among {@code members}; see {@link DrbdPeer#replicas}. */
+    static Optional<DrbdStatus> parse(String events, Set<String> members) {
+        Map<String, String> said = new HashMap<>();
+        Map<String, Map<String, String>> byNode = new LinkedHashMap<>();
+        for (String line : events.lines().toList()) {
+            String[] words = line.split(" ", -1);
+            Matcher node = NODE.matcher(line);
+            Map<String, String> fields =
+                    node.find() ? byNode.computeIfAbsent(node.group(1), id -> new HashMap<>()) : said;
+            for (int i = 2; i < words.length && words[0].equals("exists"); i++) {
+                int colon = words[i].indexOf(':');
+                if (colon > 0) {
+                    fields.putIfAbsent(words[1] + " " + words[i].substring(0, colon), words[i].substring(colon + 1));
+                }
+            }
+        }
+        List<DrbdPeer> peers = byNode.values().stream()
+                .map(fields -> new DrbdPeer(
+                        fields.getOrDefault("connection conn-name", ""),
+                        "yes".equals(fields.get("peer-device peer-client")),
+                        fields))
+                .toList();
+        DrbdPeer.replicas(peers, members).stream().findFirst().ifPresent(peer -> said.putAll(peer.values()));
+        String disk = said.getOrDefault("device disk", "");
+        if (disk.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(new DrbdStatus(
+                said.getOrDefault("resource role", "Unknown"),
+                said.getOrDefault("connection connection", "StandAlone"),
+                said.getOrDefault("connection role", "Unknown"),
+                disk,
+                said.getOrDefault("peer-device peer-disk", "DUnknown"),
+                said.getOrDefault("peer-device replication", "Off"),
+                1024 * Long.parseLong(said.getOrDefault("peer-device out-of-sync", "0")),
+                1024 * Long.parseLong(said.getOrDefault("device size", "0")),
+                !"no".equals(said.get("device quorum"))));
+    }
+
+    public boolean isPrimary() {
+        return role.equals("Primary");
+    }
+
+    boolean isConnected() {
+        return connection.equals("Connected");
+    }
+
+    boolean isStandAlone() {
+        return connection.equals("StandAlone");
+    }
+
+    boolean isInconsistent() {
+        return disk.equals("Inconsistent");
+    }
+
+    /** Both sides have every write. */
+    public boolean isEqual() {
+        return isConnected()
+                && replication.equals("Established")
+                && disk.equals("UpToDate")
+                && peerDisk.equals("UpToDate");
+    }
+}

@@ -1,0 +1,5 @@
+/** Volumes that DRBD replicates. */
+@NullMarked
+package sfo.ops.volume.drbd;
+
+import org.jspecify.annotations.NullMarked;

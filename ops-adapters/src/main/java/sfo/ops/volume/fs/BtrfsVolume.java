@@ -1,0 +1,207 @@
+package sfo.ops.volume.fs;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.autoservice.SnapshotVolume;
+import sfo.ops.exec.Exec;
+import sfo.protocol.model.Destination;
+
+/**
+ * Snapshot, send and scrub operations on a btrfs volume, using the btrfs commands. Snapshots are subvolumes in one
+ * directory under the volume's root.
+ */
+public final class BtrfsVolume implements SnapshotVolume {
+    /** What btrfs scrub says when it found what it could not mend. */
+    private static final int UNMENDED = 3;
+    /** What btrfs scrub cancel says when none is under way. */
+    private static final int NOT_RUNNING = 2;
+
+    /** A received subvolume has the number of the one that was sent once it is whole. */
+    private static final Pattern RECEIVED = Pattern.compile("received_uuid [0-9a-f-]{36} .*path (.+)");
+
+    private final Exec exec;
+    private final Path root;
+
+    public BtrfsVolume(Exec exec, Path root) {
+        this.exec = exec;
+        this.root = root;
+    }
+
+    private Path path(String name) {
+        return root.resolve(FOLDER).resolve(name);
+    }
+
+    @Override
+    public List<String> names(Call call) throws HostException {
+        Path folder = root.resolve(FOLDER);
+        try (Stream<Path> all = Files.list(folder)) {
+            return all.map(p -> String.valueOf(p.getFileName()))
+                    .filter(name -> !name.equals(SubvolumeTree.UNFINISHED))
+                    .sorted()
+                    .toList();
+        } catch (NoSuchFileException none) {
+            return List.of();
+        } catch (IOException | UncheckedIOException e) {
+            throw new HostException("cannot list " + folder + ": " + e.getMessage(), e);
+        }
+    }
+
+    @Override
+    public void take(String name, Call call) throws HostException {
+        Path made = path(name);
+        try {
+            Files.createDirectories(root.resolve(FOLDER));
+        } catch (IOException e) {
+            throw new HostException("cannot create " + root.resolve(FOLDER) + ": " + e.getMessage(), e);
+        }
+        new SubvolumeTree(exec, root).snapshot(made, call);
+        // it is there after a power cut, too
+        exec.need(call, "btrfs", "filesystem", "sync", root.toString());
+    }
+
+    @Override
+    public void remove(String name, Call call) throws HostException {
+        new SubvolumeTree(exec, path(name)).delete(call);
+    }
+
+    @Override
+    public List<Child> children(Call call) throws HostException {
+        return new SubvolumeTree(exec, root)
+                .children(call).stream()
+                        .map(path -> new Child(path, Optional.of(path), true))
+                        .toList();
+    }
+
+    private void requireNoChildren(Path subvolume, Call call) throws HostException {
+        List<String> children = new SubvolumeTree(exec, subvolume).children(call);
+        if (!children.isEmpty()) {
+            throw new HostException(
+                    "a btrfs stream would omit the subvolumes nested in " + root + ": " + String.join(", ", children)
+                            + ". Nothing was sent. Use an rsync destination, which includes them, or replace them with directories.");
+        }
+    }
+
+    @Override
+    public Optional<Path> folder(String name) {
+        return Optional.of(path(name));
+    }
+
+    @Override
+    public void check(Destination to, Call call) throws HostException {
+        requireNoChildren(root, call);
+        if (to.host().isPresent()) {
+            return;
+        }
+        Path folder = Path.of(to.text());
+        try {
+            if (!Files.isDirectory(folder)) {
+                throw new HostException("destination " + folder
+                        + " is not a directory on this appliance; mount or create it on each appliance");
+            }
+            if (folder.toRealPath().startsWith(root.toRealPath())) {
+                throw new HostException("destination " + folder + ": expected a directory outside the volume");
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot inspect " + folder + ": " + e.getMessage(), e);
+        }
+        sent(to, call);
+    }
+
+    private List<String> words(Destination to, String... words) {
+        List<String> argv = new ArrayList<>(SnapshotVolume.at(to));
+        argv.addAll(List.of(words));
+        return argv;
+    }
+
+    /** Of that whole file system: each name says of which service and moment it is. */
+    @Override
+    public List<String> sent(Destination to, Call call) throws HostException {
+        List<String> names = new ArrayList<>();
+        for (String line : exec.need(call, words(to, "btrfs", "subvolume", "list", "-R", to.text()), "")
+                .lines()
+                .toList()) {
+            Matcher matcher = RECEIVED.matcher(line);
+            if (matcher.find()) {
+                names.add(String.valueOf(Path.of(matcher.group(1)).getFileName()));
+            }
+        }
+        return names;
+    }
+
+    @Override
+    public void send(String name, Optional<String> since, Destination to, Call call) throws HostException {
+        requireNoChildren(path(name), call);
+        List<String> from = new ArrayList<>(List.of("btrfs", "send", "-q"));
+        since.ifPresent(parent -> from.addAll(List.of("-p", path(parent).toString())));
+        from.add(path(name).toString());
+        Exec.Output output = exec.pipe(call, from, words(to, "btrfs", "receive", to.text()));
+        if (!output.ok()) {
+            // a half one is never counted, but takes room; there may be none, or no way to it any more
+            Exec.Output removed = exec.run(call, words(to, "btrfs", "subvolume", "delete", to.text() + "/" + name), "");
+            throw new HostException("cannot send snapshot " + name + " to " + to.text() + ": "
+                    + output.err().strip()
+                    + (removed.ok()
+                            ? ""
+                            : "; if a partial copy remains there, run: btrfs subvolume delete " + to.text() + "/"
+                                    + name));
+        }
+        exec.need(call, words(to, "btrfs", "filesystem", "sync", to.text()), "");
+    }
+
+    @Override
+    public void removeSent(String name, Destination to, Call call) throws HostException {
+        exec.need(call, words(to, "btrfs", "subvolume", "delete", to.text() + "/" + name), "");
+    }
+
+    @Override
+    public String scrub(Call call) throws HostException {
+        Exec.Output output = exec.run(call, "btrfs", "scrub", "start", "-B", "-R", root.toString());
+        if (!output.ok() && output.exit() != UNMENDED) {
+            throw new HostException("btrfs scrub exited with " + output.exit() + ": "
+                    + (output.err().isBlank() ? output.out() : output.err()).strip());
+        }
+        long errors = 0;
+        for (String kind :
+                List.of("read_errors", "csum_errors", "verify_errors", "super_errors", "uncorrectable_errors")) {
+            errors += count(output.out(), kind);
+        }
+        long mended = count(output.out(), "corrected_errors");
+        String bytes =
+                (count(output.out(), "data_bytes_scrubbed") + count(output.out(), "tree_bytes_scrubbed")) + " bytes";
+        if (errors > mended || output.exit() == UNMENDED) {
+            throw new HostException(errors + " errors, " + mended + " repaired, in " + bytes
+                    + "; find the affected files in the kernel log (dmesg) and restore them from a backup");
+        }
+        return bytes + " read, " + (errors == 0 ? "no errors" : errors + " errors, all repaired");
+    }
+
+    private static long count(String said, String kind) {
+        return said.lines()
+                .map(String::strip)
+                .filter(line -> line.startsWith(kind + ":"))
+                .mapToLong(
+                        line -> Long.parseLong(line.substring(kind.length() + 1).strip()))
+                .sum();
+    }
+
+    /** A kill does not end it: the kernel goes on for the one that was killed. */
+    @Override
+    public void endScrub(Call call) throws HostException {
+        Exec.Output output = exec.run(call, "btrfs", "scrub", "cancel", root.toString());
+        if (!output.ok() && output.exit() != NOT_RUNNING) {
+            throw new HostException(
+                    "cannot cancel the scrub of " + root + ": " + output.err().strip());
+        }
+    }
+}

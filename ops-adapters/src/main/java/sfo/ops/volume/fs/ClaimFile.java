@@ -1,0 +1,123 @@
+package sfo.ops.volume.fs;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Durable;
+import sfo.protocol.json.Json;
+import sfo.protocol.model.Claim;
+
+/**
+ * The claim on a mounted file system, stored as JSON in {@code .sfo/claim}. The file is written in place, because a
+ * full volume must be able to fail over too. If even that needs free space (btrfs) and there is none, the claim is
+ * stored in a second name of the file.
+ */
+public final class ClaimFile {
+    private static final String FOLDER = ".sfo";
+    private static final String FILE = "claim";
+    /** JSON follows. */
+    private static final String SECOND_NAME = FILE + "=";
+
+    /** Bytes that a disk writes whole or not at all; blanks fill them. */
+    private static final int SECTOR = 512;
+
+    private ClaimFile() {}
+
+    /** The highest that the volume has met. */
+    public static Optional<Claim> read(Path point) throws HostException {
+        Path file = point.resolve(FOLDER).resolve(FILE);
+        try {
+            List<String> texts = new ArrayList<>();
+            if (Files.exists(file)) {
+                texts.add(Files.readString(file));
+                if ((int) Files.getAttribute(file, "unix:nlink") > 1) {
+                    secondName(point).ifPresent(name -> texts.add(name.substring(SECOND_NAME.length())));
+                }
+            }
+            return texts.stream().map(text -> Json.read(text, Claim.class)).max(Comparator.naturalOrder());
+        } catch (IOException | UncheckedIOException e) {
+            throw new HostException(
+                    "cannot read " + file + ", so the appliance that last served this volume is unknown: "
+                            + e.getMessage() + "; inspect the file and remove it if it is damaged",
+                    e);
+        }
+    }
+
+    /** On disk when it returns. */
+    static void write(Path point, Claim claim) throws HostException {
+        Path folder = point.resolve(FOLDER);
+        try {
+            boolean written = tryWrite(folder.resolve(FILE), claim);
+            Optional<Path> earlier = secondName(point).map(folder::resolve);
+            if (!written) {
+                Path named = folder.resolve(SECOND_NAME + Json.text(claim));
+                if (earlier.isPresent()) {
+                    Files.move(earlier.get(), named, StandardCopyOption.ATOMIC_MOVE);
+                } else {
+                    Files.createLink(named, folder.resolve(FILE));
+                }
+                Durable.sync(folder);
+            } else if (earlier.isPresent()) {
+                Durable.delete(earlier.get());
+            }
+        } catch (IOException | UncheckedIOException e) {
+            throw new HostException("cannot write the claim to " + point + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** False where the file is there, and there is no room to change it. */
+    private static boolean tryWrite(Path file, Claim claim) throws IOException {
+        byte[] sector = String.format("%-" + SECTOR + "s", Json.text(claim)).getBytes(StandardCharsets.UTF_8);
+        try {
+            if (Files.exists(file) && Files.size(file) == sector.length) {
+                // SYNC for an agent that is killed between the two: the next one would find it, and not flush it
+                try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE, StandardOpenOption.SYNC)) {
+                    Channels.newOutputStream(channel).write(sector);
+                    channel.force(true);
+                }
+            } else {
+                Durable.write(file, sector);
+            }
+            return true;
+        } catch (IOException e) {
+            if (Files.exists(file) && String.valueOf(e.getMessage()).contains("No space left")) {
+                return false;
+            }
+            throw e;
+        }
+    }
+
+    private static Optional<String> secondName(Path point) throws IOException {
+        try (Stream<Path> all = Files.list(point.resolve(FOLDER))) {
+            return all.map(path -> String.valueOf(path.getFileName()))
+                    .filter(name -> name.startsWith(SECOND_NAME))
+                    .findAny();
+        }
+    }
+
+    /** Whether the file system has stopped after an error. XFS, and ext4 on some kernels, still show as mounted read-write. */
+    static boolean refusesWrites(Path point) {
+        try {
+            FileChannel.open(point.resolve(FOLDER).resolve(FILE), StandardOpenOption.WRITE)
+                    .close();
+            return false;
+        } catch (NoSuchFileException neverServed) {
+            return false;
+        } catch (IOException refused) {
+            return true;
+        }
+    }
+}

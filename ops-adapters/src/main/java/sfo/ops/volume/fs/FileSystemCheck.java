@@ -1,0 +1,112 @@
+package sfo.ops.volume.fs;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import sfo.ops.api.Adapter;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.api.Lack;
+import sfo.ops.exec.Exec;
+import sfo.protocol.model.ResourceNames;
+import sfo.protocol.model.Volume;
+import sfo.protocol.plan.Facts;
+import sfo.protocol.plan.Resource.CheckedFileSystem;
+
+/** Checks and repairs the file system of a replica that is not crash-consistent, before it is mounted. */
+public final class FileSystemCheck implements Adapter<CheckedFileSystem> {
+    /** Lower exit codes of e2fsck mean that the file system is clean now. */
+    private static final int E2FSCK_UNCORRECTED = 4;
+
+    private static final int REPORTED_CHARACTERS = 500;
+
+    private final Exec exec;
+    private final BiFunction<String, Volume, Path> disks;
+    private final Path run;
+
+    /**
+     * @param disks the file or device of a primary volume, by its group
+     * @param run a directory for temporary mount points
+     */
+    public FileSystemCheck(Exec exec, BiFunction<String, Volume, Path> disks, Path run) {
+        this.exec = exec;
+        this.disks = disks;
+        this.run = run;
+    }
+
+    @Override
+    public Class<CheckedFileSystem> kind() {
+        return CheckedFileSystem.class;
+    }
+
+    /** Each checker comes in the same package as its mkfs, which is required already. */
+    @Override
+    public List<Lack> lacks() {
+        return List.of();
+    }
+
+    @Override
+    public Facts inspect(CheckedFileSystem resource, Call call) throws HostException {
+        Optional<Mounts.Mount> temporary = Mounts.at(point(resource));
+        boolean inUse = temporary.isEmpty()
+                && !Mounts.of(disks.apply(resource.group(), resource.volume())).isEmpty();
+        return inUse ? Facts.of("mounted", "yes") : Facts.NOTHING;
+    }
+
+    /** A file system is mounted only after its check, and must not be repaired while it is. */
+    @Override
+    public boolean holds(CheckedFileSystem resource, Facts facts) {
+        return !facts.isNothing();
+    }
+
+    @Override
+    public void apply(CheckedFileSystem resource, Call call) throws HostException {
+        revert(resource, Facts.NOTHING, call);
+        if (holds(resource, inspect(resource, call))) {
+            return;
+        }
+        Volume volume = resource.volume();
+        String disk = disks.apply(resource.group(), volume).toString();
+        Exec.Output result = switch (volume.fileSystem()) {
+            case EXT4 -> exec.run(call, "e2fsck", "-f", "-y", disk);
+            case XFS -> repairXfs(resource, disk, call);
+            // The btrfs manual warns against an unattended --repair.
+            case BTRFS -> exec.run(call, "btrfs", "check", "--readonly", disk);
+            case ZFS -> throw new IllegalArgumentException("ZFS has no offline check");
+        };
+        if (result.exit() >= (volume.fileSystem() == Volume.FileSystem.EXT4 ? E2FSCK_UNCORRECTED : 1)) {
+            String report = (result.out() + result.err()).strip();
+            throw new HostException("the file system of volume " + volume.name() + " is damaged: "
+                    + report.substring(Math.max(0, report.length() - REPORTED_CHARACTERS))
+                    + "; to serve it anyway, run: sfo failover " + resource.group() + " --accept-loss --skip "
+                    + ResourceNames.fileSystemCheck(volume));
+        }
+    }
+
+    /** Only a mount replays the log. A log that cannot be replayed has to be discarded. */
+    private Exec.Output repairXfs(CheckedFileSystem resource, String disk, Call call) throws HostException {
+        CreatedDirectories.make(point(resource));
+        boolean replayed = exec.run(
+                        call,
+                        "mount",
+                        "-t",
+                        "xfs",
+                        "-o",
+                        "nouuid",
+                        disk,
+                        point(resource).toString())
+                .ok();
+        revert(resource, Facts.NOTHING, call);
+        return replayed ? exec.run(call, "xfs_repair", disk) : exec.run(call, "xfs_repair", "-L", disk);
+    }
+
+    @Override
+    public void revert(CheckedFileSystem resource, Facts before, Call call) throws HostException {
+        Mounts.unmount(exec, point(resource), call);
+    }
+
+    private Path point(CheckedFileSystem resource) {
+        return run.resolve(resource.group() + "." + resource.volume().name());
+    }
+}

@@ -1,0 +1,174 @@
+package sfo.ops.volume.fs;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import sfo.ops.api.Adapter;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.api.Lack;
+import sfo.ops.exec.Exec;
+import sfo.ops.exec.Tools;
+import sfo.ops.volume.state.Claims;
+import sfo.protocol.json.Json;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.Volume;
+import sfo.protocol.plan.Facts;
+import sfo.protocol.plan.Resource.MountedVolume;
+
+/** Mounts a primary volume and stores the claim on it. A volume that has seen a higher claim is never served. */
+public final class FileSystemMount implements Adapter<MountedVolume> {
+    private final Exec exec;
+    private final BiFunction<String, Volume, Path> disks;
+
+    /** @param disks the file, device or folder of a primary volume, by its group */
+    public FileSystemMount(Exec exec, BiFunction<String, Volume, Path> disks) {
+        this.exec = exec;
+        this.disks = disks;
+    }
+
+    @Override
+    public Class<MountedVolume> kind() {
+        return MountedVolume.class;
+    }
+
+    @Override
+    public List<Lack> lacks() {
+        return Tools.lacks(
+                Map.of(
+                        "mount", "mount",
+                        "umount", "mount",
+                        "losetup", "mount",
+                        "blkid", "util-linux",
+                        "fsfreeze", "util-linux"),
+                false);
+    }
+
+    @Override
+    public Facts inspect(MountedVolume resource, Call call) throws HostException {
+        Path point = Path.of(resource.mountPoint());
+        Optional<Mounts.Mount> mount = Mounts.at(point);
+        if (mount.isEmpty()) {
+            return Facts.of(
+                    "mounted", "no", "folder", CreatedDirectories.nearest(point).toString());
+        }
+        if (isBroken(mount.get(), disk(resource))) {
+            return Facts.of("mounted", "failed", "folder", point.toString());
+        }
+        boolean ours = isOf(mount.get(), disk(resource));
+        return Facts.of(
+                "mounted",
+                ours
+                        ? "yes"
+                        : "another: " + mount.get().file().orElse(mount.get().source()),
+                "claim",
+                ours ? ClaimFile.read(point).map(Json::text).orElse("") : "",
+                "folder",
+                point.toString());
+    }
+
+    @Override
+    public boolean holds(MountedVolume resource, Facts facts) {
+        return facts.get("mounted").equals("yes") && facts.get("claim").equals(Json.text(resource.claim()));
+    }
+
+    @Override
+    public void apply(MountedVolume resource, Call call) throws HostException {
+        Path point = Path.of(resource.mountPoint());
+        Path disk = disk(resource);
+        refuseMereFolder(disk);
+        Optional<Mounts.Mount> mount = Mounts.at(point);
+        if (mount.isPresent() && (isDeadOf(mount.get(), disk) || isBroken(mount.get(), disk))) {
+            Mounts.unmount(exec, point, call); // what is left of a front daemon that died, or of an error below it
+            mount = Optional.empty();
+        }
+        if (mount.isPresent() && !isOf(mount.get(), disk)) {
+            throw new HostException(
+                    point + " is in use: " + mount.get().source() + " is mounted there; expected volume "
+                            + resource.volume().name() + " or nothing; run: umount " + point);
+        }
+        if (mount.isEmpty()) {
+            CreatedDirectories.make(point);
+            Mounts.mount(exec, disk, resource.volume().fileSystem(), point, call);
+        }
+        try {
+            stamp(resource, point);
+        } catch (HostException e) {
+            if (mount.isEmpty()) {
+                Mounts.unmount(exec, point, call);
+            }
+            throw e;
+        }
+    }
+
+    private static void stamp(MountedVolume resource, Path point) throws HostException {
+        Claim found = ClaimFile.read(point).orElse(Claim.NONE);
+        Claims.refuseStale(
+                "the file system of volume " + resource.volume().name(), resource.group(), found, resource.claim());
+        if (!found.equals(resource.claim())) {
+            ClaimFile.write(point, resource.claim());
+        }
+    }
+
+    @Override
+    public void revert(MountedVolume resource, Facts before, Call call) throws HostException {
+        if (before.get("mounted").equals("yes") && !before.get("served").equals("yes")) {
+            return; // it was mounted before, and whoever had it goes on with it
+        }
+        Path point = Path.of(resource.mountPoint());
+        Path disk = disk(resource);
+        for (Optional<Mounts.Mount> mount = Mounts.at(point);
+                mount.isPresent() && (isDeadOf(mount.get(), disk) || isOf(mount.get(), disk));
+                mount = Mounts.at(point)) {
+            Mounts.unmount(exec, point, call);
+        }
+        Mounts.awaitFree(exec, disk, call); // also when an earlier revert unmounted it, and then failed
+        CreatedDirectories.remove(point, before.get("folder"));
+    }
+
+    /** A loop device over the file of a front daemon that is gone: the kernel cannot name that file any more. */
+    private static boolean isDeadOf(Mounts.Mount mount, Path disk) {
+        String file = mount.file().orElse("");
+        return mount.source().startsWith("/dev/loop")
+                && !file.equals(disk.toString())
+                && (file.isEmpty() || file.equals("/") || file.startsWith(disk.toString()));
+    }
+
+    private static boolean isBroken(Mounts.Mount mount, Path disk) throws HostException {
+        return isOf(mount, disk) && (mount.readOnly() || ClaimFile.refusesWrites(mount.point()));
+    }
+
+    /** Every subvolume and every dataset has a device number of its own. */
+    private static boolean isOf(Mounts.Mount mount, Path disk) throws HostException {
+        try {
+            return Files.isDirectory(disk)
+                    ? Files.isSameFile(mount.point(), disk)
+                    : mount.file().equals(Optional.of(disk.toString()));
+        } catch (IOException e) {
+            throw new HostException("cannot inspect " + mount.point() + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** What is left where a dataset was mounted is a folder of the system disk. */
+    private static void refuseMereFolder(Path disk) throws HostException {
+        try {
+            if (Files.isDirectory(disk)
+                    && Files.getAttribute(disk, "unix:dev")
+                            .equals(Files.getAttribute(disk.resolveSibling(""), "unix:dev"))) {
+                throw new HostException(disk
+                        + " is a plain directory; expected the volume's subvolume or dataset to be mounted there; see: zfs list, findmnt "
+                        + disk);
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot inspect " + disk + ": " + e.getMessage(), e);
+        }
+    }
+
+    private Path disk(MountedVolume resource) {
+        return disks.apply(resource.group(), resource.volume());
+    }
+}

@@ -1,0 +1,115 @@
+package sfo.ops.volume.fs;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Durable;
+import sfo.ops.exec.Exec;
+import sfo.protocol.model.Volume;
+
+/** Creates a file system with the standard directories of a volume. */
+public final class FileSystems {
+    /** What blkid says when it finds nothing. */
+    private static final int NOTHING_FOUND = 2;
+
+    private FileSystems() {}
+
+    /** As {@link #make}; one that is there already, and of that type, is kept with all that is in it. A pool is only made anew. */
+    public static void makeIfNone(Exec exec, Path disk, String group, Volume volume, Path point, Call call)
+            throws HostException {
+        if (volume.hasPool()) {
+            new Zfs(exec, List.of()).format(disk, volume.pool(group), point.resolve(volume.name()), call);
+            return;
+        }
+        Volume.FileSystem type = volume.fileSystem();
+        Exec.Output found = exec.run(call, "blkid", "--probe", "-o", "value", "-s", "TYPE", disk.toString());
+        if (!found.out().strip().equalsIgnoreCase(type.name())) {
+            make(exec, disk, type, point, call);
+        }
+    }
+
+    /** @param point where it is mounted for a moment; made and removed */
+    public static void make(Exec exec, Path disk, Volume.FileSystem type, Path point, Call call) throws HostException {
+        Mounts.unmount(exec, point, call); // of a format that was cut off
+        needEmpty(exec, disk, call);
+        List<String> argv = new ArrayList<>(
+                switch (type) {
+                    case EXT4 -> List.of("mkfs.ext4", "-q", "-E", "nodiscard");
+                    case XFS -> List.of("mkfs.xfs", "-q", "-K");
+                    case BTRFS -> List.of("mkfs.btrfs", "-q", "-K");
+                    case ZFS -> throw new IllegalArgumentException("a ZFS pool is not created with mkfs");
+                });
+        argv.add(disk.toString());
+        exec.need(call, argv, "");
+        try {
+            Files.createDirectories(point);
+            Mounts.mount(exec, disk, type, point, call);
+            try {
+                folders(point);
+                Durable.sync(point);
+            } finally {
+                Mounts.unmount(exec, point, call);
+            }
+            Files.delete(point);
+        } catch (IOException e) {
+            throw new HostException("cannot create the directories of " + disk + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** @throws HostException if there is anything on it that anybody would know */
+    static void needEmpty(Exec exec, Path disk, Call call) throws HostException {
+        Exec.Output probe = exec.run(call, "blkid", "--probe", disk.toString());
+        if (probe.exit() != NOTHING_FOUND) {
+            throw new HostException(disk + " is not empty: " + (probe.out() + probe.err()).strip()
+                    + "; expected a volume that was never formatted");
+        }
+    }
+
+    public static boolean hasFolders(Path root) {
+        return Files.isDirectory(root.resolve("data")) && Files.isDirectory(root.resolve(".sfo"));
+    }
+
+    /** What every volume has: a folder for everybody's data, and the product's own. */
+    public static void folders(Path root) throws IOException {
+        Files.createDirectories(root.resolve("data"));
+        Files.setPosixFilePermissions(root.resolve("data"), PosixFilePermissions.fromString("rwxrwxrwx"));
+        Files.createDirectories(root.resolve(".sfo"));
+        Files.setPosixFilePermissions(root.resolve(".sfo"), PosixFilePermissions.fromString("rwx------"));
+    }
+
+    /** Looks for {@code .sfo} through a read-only loop device, without replaying the journal. */
+    public static boolean hasStateDirectory(Exec exec, Path disk, Volume.FileSystem type, Path point, Call call)
+            throws HostException {
+        String options = switch (type) {
+            case XFS -> "norecovery,nouuid";
+            case BTRFS -> "rescue=nologreplay";
+            default -> "noload";
+        };
+        try {
+            Files.createDirectories(point);
+            try {
+                exec.need(
+                        call,
+                        "mount",
+                        "-t",
+                        type.name().toLowerCase(Locale.ROOT),
+                        "-o",
+                        "loop,ro," + options,
+                        disk.toString(),
+                        point.toString());
+                return Files.isDirectory(point.resolve(".sfo"));
+            } finally {
+                Mounts.unmount(exec, point, call);
+                Files.delete(point);
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot use " + point + " as a mount point: " + e.getMessage(), e);
+        }
+    }
+}

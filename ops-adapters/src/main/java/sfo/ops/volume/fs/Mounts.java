@@ -1,0 +1,256 @@
+package sfo.ops.volume.fs;
+
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.exec.ProcFs;
+import sfo.ops.volume.nbd.NbdDevices;
+import sfo.protocol.model.Volume;
+
+/** Lists, creates and removes the mounts of a volume's file or device. */
+public final class Mounts {
+    public static final Duration BUSY_RETRY = Duration.ofSeconds(3);
+
+    /**
+     * One mount.
+     *
+     * @param file what the loop device below it reads, or the device itself
+     * @param root what of the file system is mounted there: {@code /} for all of it
+     */
+    public record Mount(Path point, String type, String source, Optional<String> file, boolean readOnly, String root) {}
+
+    private Mounts() {}
+
+    public static List<Mount> all() throws HostException {
+        List<Mount> mounts = new ArrayList<>();
+        try {
+            for (String line : ProcFs.mountInfo(Path.of("/proc/self")).lines().toList()) {
+                String[] halves = line.split(" - ", 2);
+                String[] left = halves[0].split(" ", -1);
+                String[] right = halves[1].split(" ", -1);
+                String source = plain(right[1]);
+                mounts.add(new Mount(
+                        Path.of(plain(left[4])), right[0], source, file(source), isReadOnly(right[2]), plain(left[3])));
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot read /proc/self/mountinfo: " + e.getMessage(), e);
+        }
+        return mounts;
+    }
+
+    /** By the file system's own options: it may have made itself read-only after an error. */
+    private static boolean isReadOnly(String options) {
+        return Stream.of(options.split(",", -1)).anyMatch(List.of("ro", "emergency_ro", "shutdown")::contains);
+    }
+
+    /** The topmost mount at {@code point}. */
+    public static Optional<Mount> at(Path point) throws HostException {
+        return stack(point).stream().reduce((a, b) -> b);
+    }
+
+    private static List<Mount> stack(Path point) throws HostException {
+        Path real = real(point);
+        return all().stream().filter(m -> m.point().equals(real)).toList();
+    }
+
+    /** As the kernel names it: a folder above may be a link. */
+    private static Path real(Path point) {
+        Path above = point.getParent();
+        try {
+            return above == null ? point : above.toRealPath().resolve(above.relativize(point));
+        } catch (IOException notThere) {
+            return point;
+        }
+    }
+
+    public static List<Mount> of(Path disk) throws HostException {
+        return all().stream()
+                .filter(m -> m.file().equals(Optional.of(disk.toString())))
+                .toList();
+    }
+
+    /** Mounts the file, device or folder; never with direct I/O on the loop device: over FUSE, it loses writes. */
+    static void mount(Exec exec, Path disk, Volume.FileSystem type, Path point, Call call) throws HostException {
+        if (Files.isDirectory(disk)) {
+            // a subvolume or dataset, which reading alone shall not change
+            exec.need(call, "mount", "--bind", "-o", "noatime", disk.toString(), point.toString());
+        } else {
+            exec.need(
+                    call,
+                    "mount",
+                    "-t",
+                    type.name().toLowerCase(Locale.ROOT),
+                    "-o",
+                    Files.isRegularFile(disk) ? "loop,noatime" : "noatime",
+                    disk.toString(),
+                    point.toString());
+        }
+        if (at(point).isEmpty()) {
+            throw new HostException("mount succeeded, but nothing is mounted at " + point
+                    + "; if systemd unmounted it, the reason is in its log: journalctl _PID=1");
+        }
+    }
+
+    /** A FUSE file whose daemon died stays as a dead mount until it is taken away. */
+    public static void clearDead(Exec exec, Path disk, Call call) throws HostException {
+        while (at(disk).isPresent()) {
+            exec.need(call, "umount", "--lazy", disk.toString());
+        }
+    }
+
+    /** Unmounts everything at {@code point}, and waits until the loop devices below are free. */
+    public static void unmount(Exec exec, Path point, Call call) throws HostException {
+        long patience = System.nanoTime() + BUSY_RETRY.toNanos();
+        List<Mount> there = stack(point);
+        while (!there.isEmpty()) {
+            Mount top = there.get(there.size() - 1);
+            // nobody shall wait for a disk who only wants to be rid of it; but where it stays, so may its writers
+            if (NbdDevices.HOST.isDead(top.source()) && users(point).isEmpty()) {
+                NbdDevices.fail(Path.of(top.source()));
+            }
+            Exec.Output output = exec.run(call, "umount", point.toString());
+            List<Mount> left = stack(point);
+            if (output.ok() && left.size() == there.size()) {
+                throw new HostException("umount succeeded, but " + point + " is still mounted; see: findmnt " + point);
+            } else if (output.ok()) {
+                freed(exec, top, call);
+            } else if (System.nanoTime() > patience || call.left().isZero()) {
+                throw new HostException(
+                        "cannot unmount " + point + ": " + output.err().strip() + holders(point));
+            } else {
+                LockSupport.parkNanos(Duration.ofMillis(50).toNanos());
+            }
+            there = left;
+        }
+    }
+
+    private static void freed(Exec exec, Mount gone, Call call) throws HostException {
+        String source = gone.source();
+        if (gone.file().isEmpty() || !usedNowhere(source)) {
+            return;
+        }
+        long begun = System.nanoTime();
+        boolean asked = false;
+        while (loopFile(source).equals(gone.file())) {
+            long waited = System.nanoTime() - begun;
+            if (!asked && waited > BUSY_RETRY.toNanos() / 2) {
+                exec.run(call, "losetup", "--detach", source);
+                asked = true;
+            }
+            if (waited > BUSY_RETRY.toNanos()) {
+                throw new HostException("loop device " + source + " is still in use after unmounting"
+                        + ProcFs.mountedElsewhere(source).orElse("; see: losetup -l"));
+            }
+            LockSupport.parkNanos(Duration.ofMillis(2).toNanos());
+        }
+    }
+
+    /** Waits until no loop device reads {@code disk} that is mounted nowhere here. */
+    static void awaitFree(Exec exec, Path disk, Call call) throws HostException {
+        try (DirectoryStream<Path> loops = Files.newDirectoryStream(Path.of("/sys/block"), "loop*")) {
+            for (Path loop : loops) {
+                String source = "/dev/" + loop.getFileName();
+                Optional<String> file = loopFile(source);
+                if (file.equals(Optional.of(disk.toString()))) {
+                    freed(exec, new Mount(disk, "", source, file, false, "/"), call);
+                }
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot list the loop devices in /sys/block: " + e.getMessage(), e);
+        }
+    }
+
+    private static boolean usedNowhere(String source) throws HostException {
+        return all().stream().noneMatch(m -> m.source().equals(source));
+    }
+
+    /** Who keeps a file system busy, for people: processes by name and number, mounts below it. */
+    static String holders(Path point) throws HostException {
+        SortedSet<String> found = users(point);
+        return found.isEmpty()
+                ? "; no process on this host is using it, but it may be in use in another mount namespace"
+                : "; in use by " + String.join(", ", found) + "; stop or unmount these, then try again";
+    }
+
+    private static SortedSet<String> users(Path point) throws HostException {
+        return users(point, mount -> true, process -> true);
+    }
+
+    /** @param counted selects processes by their directory in /proc */
+    static SortedSet<String> users(Path point, Predicate<Mount> submounts, Predicate<Path> counted)
+            throws HostException {
+        SortedSet<String> found = new TreeSet<>();
+        Path real = real(point);
+        for (Mount mount : all()) {
+            if (mount.point().startsWith(real) && !mount.point().equals(real) && submounts.test(mount)) {
+                found.add("mount " + mount.point());
+            }
+        }
+        try (DirectoryStream<Path> processes = Files.newDirectoryStream(Path.of("/proc"), "[0-9]*")) {
+            for (Path process : processes) {
+                if (holds(process, real) && counted.test(process)) {
+                    found.add(ProcFs.name(process));
+                }
+            }
+        } catch (IOException e) {
+            found.add("(not all processes could be inspected: " + e.getMessage() + ")");
+        }
+        return found;
+    }
+
+    private static boolean holds(Path process, Path point) {
+        List<Path> links =
+                new ArrayList<>(List.of(process.resolve("cwd"), process.resolve("root"), process.resolve("exe")));
+        try (DirectoryStream<Path> fds = Files.newDirectoryStream(process.resolve("fd"))) {
+            fds.forEach(links::add);
+        } catch (IOException gone) {
+            return false;
+        }
+        return links.stream().anyMatch(link -> ProcFs.target(link).startsWith(point));
+    }
+
+    private static Optional<String> file(String source) {
+        if (!source.startsWith("/dev/") || source.startsWith("/dev/loop")) {
+            return loopFile(source);
+        }
+        try {
+            return Optional.of(Path.of(source).toRealPath().toString()); // device mapper's are links
+        } catch (IOException gone) {
+            return Optional.of(source);
+        }
+    }
+
+    private static Optional<String> loopFile(String source) {
+        if (!source.startsWith("/dev/loop")) {
+            return Optional.empty();
+        }
+        Path file = Path.of("/sys/block", source.substring("/dev/".length()), "loop/backing_file");
+        try {
+            return Optional.of(Files.readString(file).strip());
+        } catch (IOException detached) {
+            return Optional.empty();
+        }
+    }
+
+    /** Undoes the octal escapes of mountinfo. */
+    private static String plain(String text) {
+        return text.replace("\\040", " ")
+                .replace("\\011", "\t")
+                .replace("\\012", "\n")
+                .replace("\\134", "\\");
+    }
+}

@@ -1,0 +1,172 @@
+package sfo.ops.volume.fs;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.autoservice.SnapshotVolume;
+import sfo.ops.exec.Exec;
+import sfo.protocol.model.Destination;
+
+/** A dataset of an imported ZFS pool with its descendants, or a whole pool with all its datasets. */
+public final class PoolVolume implements SnapshotVolume {
+    /** zfs-fuse has no command that waits for a scrub. */
+    private static final Duration LOOK = Duration.ofSeconds(1);
+
+    private final Exec exec;
+    private final Zfs zfs;
+    private final String root;
+    private final String pool;
+    private final Path point;
+
+    public PoolVolume(Exec exec, Zfs zfs, String root, Path point) {
+        this.point = point;
+        this.exec = exec;
+        this.zfs = zfs;
+        this.root = root;
+        this.pool = root.split("/", 2)[0];
+    }
+
+    /** The ZFS that the destination is of. */
+    private Zfs at(Destination to) {
+        return to.host().isPresent() ? new Zfs(exec, SnapshotVolume.at(to)) : zfs;
+    }
+
+    @Override
+    public List<String> names(Call call) throws HostException {
+        return of(root, zfs.snapshots(root, call));
+    }
+
+    /** Names of those of one dataset itself. */
+    private static List<String> of(String dataset, List<String> snapshots) {
+        return snapshots.stream()
+                .filter(snapshot -> snapshot.startsWith(dataset + "@"))
+                .map(snapshot -> snapshot.substring(dataset.length() + 1))
+                .toList();
+    }
+
+    @Override
+    public void take(String name, Call call) throws HostException {
+        zfs.snapshot(root + "@" + name, call);
+    }
+
+    @Override
+    public void remove(String name, Call call) throws HostException {
+        zfs.destroySnapshot(root + "@" + name, call);
+    }
+
+    @Override
+    public List<Child> children(Call call) throws HostException {
+        // A replicated dataset is served through a bind mount, so its own mount point may differ from the volume's.
+        String base = zfs.get("mountpoint", root, call) + "/";
+        List<Mounts.Mount> mounts = Mounts.all();
+        List<Child> children = new ArrayList<>();
+        for (String[] row : zfs.table(
+                3,
+                call,
+                "zfs",
+                "list",
+                "-H",
+                "-r",
+                "-t",
+                "filesystem,volume",
+                "-o",
+                "name,mountpoint,canmount",
+                root)) {
+            String name = row[0];
+            if (name.equals(root) || row[2].equals("off")) {
+                continue;
+            }
+            Optional<String> mounted = mounts.stream()
+                    .filter(mount -> mount.source().equals(name)
+                            && mount.root().equals("/")
+                            && mount.point().startsWith(point))
+                    .map(mount -> point.relativize(mount.point()).toString())
+                    .findFirst();
+            Optional<String> configured = Optional.of(row[1])
+                    .filter(path -> path.startsWith(base))
+                    .map(path -> path.substring(base.length()));
+            children.add(new Child(name, mounted.or(() -> configured), mounted.isPresent()));
+        }
+        return children;
+    }
+
+    /** zfs-fuse shows none, and OpenZFS mounts each when it is looked into: that would be one more to export. */
+    @Override
+    public Optional<Path> folder(String name) {
+        return Optional.empty();
+    }
+
+    @Override
+    public void check(Destination to, Call call) throws HostException {
+        if (to.host().isPresent()) {
+            return;
+        }
+        if (to.text().startsWith(pool + "/")) {
+            throw new HostException("destination " + to.text() + ": expected a dataset outside pool " + pool);
+        }
+        String above = to.text().substring(0, to.text().lastIndexOf('/'));
+        if (!zfs.isThere(above, call)) {
+            throw new HostException("destination " + to.text() + ": parent dataset " + above
+                    + " does not exist; on each appliance, run: zfs create -p " + above);
+        }
+    }
+
+    @Override
+    public List<String> sent(Destination to, Call call) throws HostException {
+        Zfs there = at(to);
+        return there.isThere(to.text(), call) ? of(to.text(), there.snapshots(to.text(), call)) : List.of();
+    }
+
+    /** Without properties: one with its mount point would be mounted over the volume's, where the pool is imported again. */
+    @Override
+    public void send(String name, Optional<String> since, Destination to, Call call) throws HostException {
+        Zfs there = at(to);
+        List<String> all = zfs.snapshots(root, call);
+        for (String snapshot : all) {
+            int at = snapshot.indexOf('@');
+            String dataset = snapshot.substring(0, at);
+            if (snapshot.substring(at + 1).equals(name)) {
+                Optional<String> from = since.map(s -> dataset + "@" + s).filter(all::contains);
+                String into = to.text() + dataset.substring(root.length());
+                zfs.send(snapshot, from, there, into, call);
+                if (dataset.equals(root) && from.isEmpty()) {
+                    // a change there would refuse the next one
+                    there.set("readonly", "on", into, call);
+                }
+            }
+        }
+    }
+
+    @Override
+    public void removeSent(String name, Destination to, Call call) throws HostException {
+        at(to).destroySnapshot(to.text() + "@" + name, call);
+    }
+
+    @Override
+    public String scrub(Call call) throws HostException {
+        zfs.beginScrub(pool, call);
+        Zfs.Scrub scrub = zfs.scrub(pool, call);
+        while (scrub.underWay()) {
+            call.check("scrubbing pool " + pool);
+            LockSupport.parkNanos(LOOK.toNanos());
+            scrub = zfs.scrub(pool, call);
+        }
+        if (!scrub.clean()) {
+            throw new HostException(scrub.text() + "; list the affected files with zpool status -v " + pool
+                    + " and restore them from a backup");
+        }
+        return scrub.text();
+    }
+
+    @Override
+    public void endScrub(Call call) throws HostException {
+        if (zfs.scrub(pool, call).underWay()) {
+            zfs.endScrub(pool, call);
+        }
+    }
+}

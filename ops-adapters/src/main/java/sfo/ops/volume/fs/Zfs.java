@@ -1,0 +1,479 @@
+package sfo.ops.volume.fs;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.api.Lack;
+import sfo.ops.exec.Exec;
+import sfo.ops.exec.ProcFs;
+import sfo.ops.exec.Streaming;
+import sfo.ops.exec.Tools;
+
+/**
+ * Runs the commands of the host's ZFS, either OpenZFS or zfs-fuse. Unless noted, it uses only options that both
+ * support. Pools are identified by their GUID, which is also stored on the device, because names are not unique.
+ */
+public final class Zfs {
+    /** Pools are imported with {@code -R}, the folder of the volume's mount point: nothing of one is mounted outside of it. */
+    public record Pool(String name, String guid, String altRoot, String health) {}
+
+    /** A file system of a pool; {@code mountPoint} is a path, or {@code none} or {@code legacy}. */
+    public record Dataset(String name, String mountPoint, boolean mounted, boolean canMount) {
+        boolean isBelow(Path point) {
+            return mountPoint.startsWith("/") && Path.of(mountPoint).startsWith(point);
+        }
+    }
+
+    /** Bytes of a stream that has only its begin and its end. */
+    private static final int NO_CHANGES = 2 * 312;
+
+    private static final Duration ANSWERS = Duration.ofSeconds(5);
+    private static final Pattern NUMBER = Pattern.compile("\\d{1,20}");
+    private static final Pattern LABEL = Pattern.compile("^    pool_guid: (\\d{1,20})$", Pattern.MULTILINE);
+
+    private final Exec exec;
+    private final List<String> within;
+
+    /** @param within the words before each command; none but in tests, which have a daemon in a namespace of its own */
+    public Zfs(Exec exec, List<String> within) {
+        this.exec = exec;
+        this.within = List.copyOf(within);
+    }
+
+    /** What this host lacks for it; {@code others} by tool, the package that has it. */
+    public List<Lack> lacks(Map<String, String> others) {
+        String either = "zfsutils-linux (or zfs-fuse, without a kernel module)";
+        Map<String, String> tools = new HashMap<>(others);
+        List.of("zpool", "zfs", "zdb").forEach(tool -> tools.put(tool, either));
+        List<Lack> lacks = Tools.lacks(tools, false);
+        if (lacks.isEmpty()) {
+            try {
+                pools(Call.within(ANSWERS));
+            } catch (HostException e) {
+                lacks.add(new Lack(
+                        "a working ZFS ("
+                                + String.valueOf(e.getMessage()).strip().replaceAll("\\s+", " ") + ")",
+                        "modprobe zfs; with zfs-fuse: service zfs-fuse start"));
+            }
+        }
+        return lacks;
+    }
+
+    public Exec.Output run(Call call, String... words) throws HostException {
+        return exec.run(call, words(words), "");
+    }
+
+    public String need(Call call, String... words) throws HostException {
+        return exec.need(call, words(words), "");
+    }
+
+    /** As {@link #need}, of a dataset that was just unmounted, or read: zfs-fuse notices that somewhat later. */
+    public void needFree(Call call, String... words) throws HostException {
+        long patience = System.nanoTime() + Mounts.BUSY_RETRY.toNanos();
+        for (Exec.Output output = run(call, words); !output.ok(); output = run(call, words)) {
+            if (!output.err().contains("busy")
+                    || System.nanoTime() > patience
+                    || call.left().isZero()) {
+                throw new HostException(
+                        String.join(" ", words) + " failed: " + output.err().strip());
+            }
+            LockSupport.parkNanos(50_000_000);
+        }
+    }
+
+    /** Those that are imported on this host. @throws HostException also if its ZFS does not answer */
+    public List<Pool> pools(Call call) throws HostException {
+        List<Pool> pools = new ArrayList<>();
+        for (String[] f : table(4, call, "zpool", "list", "-H", "-o", "name,guid,altroot,health")) {
+            if (!NUMBER.matcher(f[1]).matches()) {
+                throw new HostException(
+                        "zpool list reports that pool " + f[0] + " has the guid \"" + f[1] + "\"; expected a number");
+            }
+            pools.add(new Pool(f[0], f[1], f[2], f[3]));
+        }
+        return pools;
+    }
+
+    public List<Dataset> datasets(String pool, Call call) throws HostException {
+        List<Dataset> datasets = new ArrayList<>();
+        for (String[] f : table(
+                4,
+                call,
+                "zfs",
+                "list",
+                "-H",
+                "-r",
+                "-t",
+                "filesystem",
+                "-o",
+                "name,mountpoint,mounted,canmount",
+                pool)) {
+            datasets.add(new Dataset(f[0], f[1], f[2].equals("yes"), f[3].equals("on")));
+        }
+        return datasets;
+    }
+
+    /** Starts one whose output, or input, is more than memory holds. */
+    public Streaming stream(String... words) throws HostException {
+        return exec.stream(words(words));
+    }
+
+    private List<String> words(String... words) {
+        List<String> argv = new ArrayList<>(within);
+        argv.addAll(List.of(words));
+        return argv;
+    }
+
+    /** Rows of what a command prints with {@code -H}. */
+    public List<String[]> table(int columns, Call call, String... words) throws HostException {
+        List<String[]> rows = new ArrayList<>();
+        for (String line : need(call, words).lines().toList()) {
+            String[] fields = line.split("\t", -1);
+            if (fields.length == columns) {
+                rows.add(fields);
+            } else if (!line.equals("no pools available")) {
+                throw new HostException(String.join(" ", words) + " printed \"" + line + "\"; expected " + columns
+                        + " tab-separated columns");
+            }
+        }
+        return rows;
+    }
+
+    /** The guid of the pool that a device is labelled for, whether it is imported or not. */
+    Optional<String> labelled(Path disk, Call call) throws HostException {
+        // its exit code differs between versions where there is no label
+        Matcher label = LABEL.matcher(run(call, "zdb", "-l", disk.toString()).out());
+        return label.find() ? Optional.of(label.group(1)) : Optional.empty();
+    }
+
+    Optional<Pool> imported(Predicate<Pool> which, Call call) throws HostException {
+        return pools(call).stream().filter(which).findFirst();
+    }
+
+    /** @throws HostException if a pool of that name is imported here that has another guid */
+    public void refuseTaken(String name, String guid, Call call) throws HostException {
+        Optional<Pool> other =
+                imported(pool -> pool.name().equals(name) && !pool.guid().equals(guid), call);
+        if (other.isPresent()) {
+            throw new HostException("another pool named " + name + " is imported on this host (guid "
+                    + other.get().guid() + (guid.isEmpty() ? "" : "; the volume's pool has " + guid)
+                    + "): two pools cannot have the same name; run: zpool export " + name);
+        }
+    }
+
+    /**
+     * Imports it under that name from the disk alone. Without {@code -f} first: only where ZFS says that another host had
+     * it last is it forced, since whoever asks holds the claim, and the device is written by nobody else.
+     */
+    void importPool(Path disk, String guid, String name, Path altRoot, Call call) throws HostException {
+        Path only = alone(disk, name, call);
+        Exec.Output output = importPool(false, only, guid, name, altRoot, call);
+        if (!output.ok() && isForeign(output.err())) {
+            call.progress()
+                    .accept("pool " + name + " was not exported by the host that last used it; imported with -f");
+            output = importPool(true, only, guid, name, altRoot, call);
+        }
+        if (!output.ok()) {
+            throw new HostException(refusal(name, output.err()));
+        }
+    }
+
+    /**
+     * The disk in a folder without others. In /dev ZFS would find the pool on what lies below DRBD too, and would partition a
+     * disk that it knows by its name.
+     */
+    private Path alone(Path disk, String pool, Call call) throws HostException {
+        if (Files.isRegularFile(disk)) {
+            return disk;
+        }
+        Path node = deviceFolder(pool).resolve("disk");
+        exec.tell(call, "mkdir", "-p", deviceFolder(pool).toString());
+        exec.tell(call, "cp", "--archive", "--dereference", "--remove-destination", disk.toString(), node.toString());
+        return node;
+    }
+
+    private static Path deviceFolder(String pool) {
+        return Path.of("/dev/sfo-" + pool);
+    }
+
+    /** Of a pool that is not imported. */
+    void forgetDevice(String pool) throws HostException {
+        try {
+            Files.deleteIfExists(deviceFolder(pool).resolve("disk"));
+            Files.deleteIfExists(deviceFolder(pool));
+        } catch (IOException e) {
+            throw new HostException("cannot remove " + deviceFolder(pool) + ": " + e, e);
+        }
+    }
+
+    private Exec.Output importPool(boolean force, Path disk, String guid, String name, Path altRoot, Call call)
+            throws HostException {
+        List<String> words = new ArrayList<>(List.of("zpool", "import"));
+        if (force) {
+            words.add("-f");
+        }
+        words.addAll(List.of("-d", Objects.requireNonNull(disk.getParent()).toString(), "-o", "cachefile=none"));
+        words.addAll(List.of("-R", altRoot.toString(), guid, name));
+        return run(call, words.toArray(String[]::new));
+    }
+
+    /** A foreign host id, in the words of zfs-fuse and old OpenZFS, and in those of today. */
+    private static boolean isForeign(String words) {
+        return words.contains("may be in use from other system")
+                || words.contains("was previously in use from another system");
+    }
+
+    /** What the import's words mean, and what mends it. */
+    private static String refusal(String name, String words) {
+        String said = "cannot import pool " + name + ": " + words.strip().replaceAll("\\s+", " ");
+        if (words.contains("hostid is not set")) {
+            return said + "; the pool has multihost=on, but this host has no host ID; run zgenhostid, then try again";
+        }
+        if (words.contains("pool is imported on")) {
+            return said
+                    + "; the pool has multihost=on and ZFS considers the host that last used it alive, which -f does not override. The mirror has already disconnected that host. Try again in a minute. If the error persists and your zhack supports it, run: zhack mmp reclaim "
+                    + name + "; afterwards, because the claim gives the same protection, run: zpool set multihost=off "
+                    + name;
+        }
+        return said;
+    }
+
+    /** Ends the import, with all that is mounted of it; patient with those who just let go. */
+    void export(String name, Path point, Call call) throws HostException {
+        long patience = System.nanoTime() + Mounts.BUSY_RETRY.toNanos();
+        for (Exec.Output output = run(call, "zpool", "export", name);
+                !output.ok();
+                output = run(call, "zpool", "export", name)) {
+            if (System.nanoTime() > patience || call.left().isZero()) {
+                String holders = Mounts.at(point).isPresent()
+                        ? Mounts.holders(point)
+                        : ProcFs.mountedElsewhere(name).orElse("; see: zpool status " + name);
+                throw new HostException("cannot export pool " + name + ": "
+                        + output.err().strip().replaceAll("\\s+", " ") + holders);
+            }
+            LockSupport.parkNanos(50_000_000);
+        }
+    }
+
+    /** Whether its device failed under it, and it waits for it to come back. */
+    boolean isSuspended(Pool pool, Call call) throws HostException {
+        return pool.health().equals("SUSPENDED")
+                || need(call, "zpool", "status", pool.name()).contains("in response to IO failures");
+    }
+
+    void clear(String pool, Call call) throws HostException {
+        need(call, "zpool", "clear", pool);
+    }
+
+    public void mount(String dataset, Call call) throws HostException {
+        need(call, "zfs", "mount", dataset);
+    }
+
+    void unmount(String dataset, Call call) throws HostException {
+        need(call, "zfs", "unmount", dataset);
+    }
+
+    /** Durable when it returns. */
+    public void set(String property, String value, String dataset, Call call) throws HostException {
+        need(call, "zfs", "set", property + "=" + value, dataset);
+    }
+
+    /** Empty if it was never set. */
+    public String get(String property, String dataset, Call call) throws HostException {
+        return find(property, dataset, call)
+                .orElseThrow(() -> new HostException("dataset " + dataset + " does not exist; see: zfs list"));
+    }
+
+    /** As {@link #get}; nothing if there is no such dataset. */
+    public Optional<String> find(String property, String dataset, Call call) throws HostException {
+        Exec.Output output = run(call, "zfs", "get", "-H", "-o", "value", property, dataset);
+        if (output.ok() || output.err().contains("does not exist")) {
+            return output.out().lines().findFirst().map(value -> value.equals("-") ? "" : value);
+        }
+        throw new HostException(
+                "cannot inspect dataset " + dataset + ": " + output.err().strip());
+    }
+
+    /** Of a property that only later versions have, and of a dataset that may not be there yet. */
+    public Optional<String> ifKnown(String property, String dataset, Call call) throws HostException {
+        Exec.Output output = run(call, "zfs", "get", "-H", "-o", "value", property, dataset);
+        if (!output.ok() && Stream.of("invalid property", "does not exist").noneMatch(output.err()::contains)) {
+            throw new HostException(
+                    "zfs get " + property + " " + dataset + ": " + output.err().strip());
+        }
+        return output.ok() ? Optional.of(output.out().strip()) : Optional.empty();
+    }
+
+    /** Bytes, or seconds since 1970. */
+    public long number(String property, String dataset, Call call) throws HostException {
+        String value = need(call, "zfs", "get", "-H", "-p", "-o", "value", property, dataset)
+                .strip();
+        if (!value.matches("\\d{1,18}")) {
+            throw new HostException(
+                    "zfs get reports that " + property + " of " + dataset + " is \"" + value + "\"; expected a number");
+        }
+        return Long.parseLong(value);
+    }
+
+    /** Whether it keeps what came of a stream that is cut off. Source: zfs-receive(8), {@code -s}. */
+    public boolean resumes(String pool, Call call) throws HostException {
+        return run(call, "zpool", "get", "-H", "-o", "value", "feature@extensible_dataset", pool)
+                .out()
+                .strip()
+                .matches("enabled|active");
+    }
+
+    public boolean isThere(String dataset, Call call) throws HostException {
+        return find("type", dataset, call).isPresent();
+    }
+
+    /** {@code DATASET@NAME} of all snapshots of a dataset and of those below it, what is above first. */
+    public List<String> snapshots(String dataset, Call call) throws HostException {
+        String all = need(call, "zfs", "list", "-H", "-r", "-t", "snapshot", "-o", "name", dataset);
+        return all.lines().filter(line -> line.contains("@")).toList();
+    }
+
+    /** Of the dataset and of all below it, at one moment; durable when it returns. */
+    void snapshot(String name, Call call) throws HostException {
+        need(call, "zfs", "snapshot", "-r", name);
+    }
+
+    /** Of the dataset and of all below it. A dataset is never named here: that would go, too. */
+    void destroySnapshot(String name, Call call) throws HostException {
+        if (!name.contains("@")) {
+            throw new IllegalArgumentException(name + " is not a snapshot");
+        }
+        need(call, "zfs", "destroy", "-r", name);
+    }
+
+    /** Sends a snapshot, or what changed since another of the same dataset; it is mounted nowhere. */
+    void send(String snapshot, Optional<String> since, Zfs there, String into, Call call) throws HostException {
+        List<String> from = new ArrayList<>(within);
+        from.addAll(List.of("zfs", "send"));
+        since.ifPresent(other -> from.addAll(List.of("-i", other)));
+        from.add(snapshot);
+        List<String> receive = new ArrayList<>(there.within);
+        receive.addAll(List.of("zfs", "receive", "-u", into));
+        Exec.Output output = exec.pipe(call, from, receive);
+        if (!output.ok()) {
+            String said = output.err().strip();
+            String mend = said.contains("has been modified")
+                    ? "; on the destination, run: zfs rollback -r " + into + "@"
+                            + since.map(s -> s.substring(s.indexOf('@') + 1)).orElse("")
+                    : "";
+            throw new HostException("cannot send " + snapshot + " to " + into + ": " + said + mend);
+        }
+    }
+
+    /** Whether a snapshot has anything that an earlier one of the same dataset lacks, or the other way round. */
+    public boolean differ(String earlier, String later, Call call) throws HostException {
+        List<String> next = List.of("od", "-An", "-tx1", "-j", String.valueOf(NO_CHANGES), "-N", "1");
+        Exec.Output output = exec.pipe(call, words("zfs", "send", "-i", earlier, later), next);
+        boolean more = !output.out().isBlank();
+        if (!more && !output.ok()) {
+            throw new HostException("cannot compare " + earlier + " with " + later + ": "
+                    + output.err().strip());
+        }
+        return more;
+    }
+
+    /**
+     * The last scrub of a pool.
+     *
+     * @param clean whether it has ended, and found nothing that it could not mend
+     * @param text what ZFS says of it
+     */
+    record Scrub(boolean underWay, boolean clean, String text) {}
+
+    /** One that is under way already goes on. */
+    void beginScrub(String pool, Call call) throws HostException {
+        Exec.Output output = run(call, "zpool", "scrub", pool);
+        if (!output.ok() && !output.err().contains("currently scrubbing")) {
+            throw new HostException(
+                    "cannot scrub pool " + pool + ": " + output.err().strip());
+        }
+    }
+
+    void endScrub(String pool, Call call) throws HostException {
+        need(call, "zpool", "scrub", "-s", pool);
+    }
+
+    Scrub scrub(String pool, Call call) throws HostException {
+        String status = need(call, "zpool", "status", pool);
+        // "scrub: scrub completed after 0h1m with 0 errors on …", or of today "scan: scrub repaired 0B in … with 0
+        // errors on …"
+        String scan = said(status, "scan:").or(() -> said(status, "scrub:")).orElse("");
+        String errors = said(status, "errors:").orElse("");
+        boolean clean = scan.contains(" with 0 errors") && errors.startsWith("No known data errors");
+        return new Scrub(scan.contains("in progress"), clean, scan + (clean ? "" : "; " + errors));
+    }
+
+    private static Optional<String> said(String status, String what) {
+        return status.lines()
+                .map(String::strip)
+                .filter(line -> line.startsWith(what))
+                .map(line -> line.substring(what.length()).strip())
+                .findFirst();
+    }
+
+    /**
+     * Makes a pool with the folders that every volume has, and exports it.
+     *
+     * @param point where it is mounted for a moment, in a folder of its own; made and removed with that. It keeps the last name
+     */
+    public void format(Path disk, String name, Path point, Call call) throws HostException {
+        Optional<String> cutOff = labelled(disk, call);
+        if (cutOff.isPresent()
+                && imported(p -> cutOff.get().equals(p.guid()), call).isPresent()) {
+            export(name, point, call);
+        }
+        refuseTaken(name, "", call);
+        FileSystems.needEmpty(exec, disk, call);
+        Path last = Objects.requireNonNull(point.getFileName());
+        Path root = Objects.requireNonNull(point.getParent());
+        List<String> words = new ArrayList<>(List.of("zpool", "create", "-o", "cachefile=none", "-o", "ashift=12"));
+        ZfsFeatures features = new ZfsFeatures(this);
+        words.addAll(features.createOptions(call));
+        words.addAll(List.of(
+                "-R",
+                root.toString(),
+                "-m",
+                "/" + last,
+                name,
+                alone(disk, name, call).toString()));
+        need(call, words.toArray(String[]::new));
+        try {
+            set("atime", "off", name, call);
+            for (Map.Entry<String, String> acl :
+                    features.aclProperties(name, call).entrySet()) {
+                set(acl.getKey(), acl.getValue(), name, call);
+            }
+            FileSystems.folders(point);
+        } catch (IOException e) {
+            throw new HostException("cannot create the directories of pool " + name + ": " + e.getMessage(), e);
+        } finally {
+            export(name, point, call);
+            forgetDevice(name);
+        }
+        try {
+            Files.deleteIfExists(point);
+            Files.deleteIfExists(root);
+        } catch (IOException e) {
+            throw new HostException("cannot remove " + point + ": " + e.getMessage(), e);
+        }
+    }
+}

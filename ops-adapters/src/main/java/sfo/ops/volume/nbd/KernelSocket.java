@@ -1,0 +1,130 @@
+package sfo.ops.volume.nbd;
+
+import com.sun.jna.LastErrorException;
+import com.sun.jna.Native;
+import com.sun.jna.NativeLong;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+
+/**
+ * A socket with a known file descriptor, which the kernel needs in order to take over the connection. JDK sockets do
+ * not expose theirs.
+ */
+public final class KernelSocket implements AutoCloseable {
+    private static final int AF_UNIX = 1;
+    private static final int AF_NETLINK = 16;
+    private static final int NETLINK_GENERIC = 16;
+    private static final int SOCK_STREAM = 1;
+    private static final int SOCK_RAW = 3;
+    private static final int SOCK_CLOEXEC = 0x80000;
+    private static final int SOL_SOCKET = 1;
+    private static final int SO_RCVTIMEO = 20;
+    private static final int MSG_WAITALL = 0x100;
+
+    /** The part of libc that is called. */
+    private static final class C {
+        static {
+            Native.register(C.class, "c");
+        }
+
+        private C() {}
+
+        static native int socket(int domain, int type, int protocol) throws LastErrorException;
+
+        static native int connect(int fd, byte[] address, int length) throws LastErrorException;
+
+        static native NativeLong send(int fd, byte[] data, NativeLong length, int flags) throws LastErrorException;
+
+        static native NativeLong recv(int fd, byte[] buffer, NativeLong length, int flags) throws LastErrorException;
+
+        static native int setsockopt(int fd, int level, int name, byte[] value, int length) throws LastErrorException;
+
+        static native int close(int fd);
+    }
+
+    final int fd;
+
+    private KernelSocket(int fd) {
+        this.fd = fd;
+    }
+
+    /** To modules of the kernel. */
+    static KernelSocket netlink() throws IOException {
+        return new KernelSocket(opened(AF_NETLINK, SOCK_RAW, NETLINK_GENERIC));
+    }
+
+    /** @throws IOException if nobody listens there */
+    public static KernelSocket unix(Path path) throws IOException {
+        byte[] name = path.toString().getBytes(StandardCharsets.UTF_8);
+        ByteBuffer address = ByteBuffer.allocate(Short.BYTES + name.length + 1).order(ByteOrder.nativeOrder());
+        address.putShort((short) AF_UNIX).put(name);
+        KernelSocket socket = new KernelSocket(opened(AF_UNIX, SOCK_STREAM, 0));
+        try {
+            C.connect(socket.fd, address.array(), address.capacity());
+            return socket;
+        } catch (LastErrorException e) {
+            socket.close();
+            throw new IOException("cannot connect to " + path + ": " + e.getMessage(), e);
+        }
+    }
+
+    private static int opened(int domain, int type, int protocol) throws IOException {
+        try {
+            return C.socket(domain, type | SOCK_CLOEXEC, protocol);
+        } catch (LastErrorException e) {
+            throw new IOException("cannot open a socket: " + e.getMessage(), e);
+        }
+    }
+
+    /** How long it waits for what it receives; zero: for ever. Whoever goes on with it has the same patience. */
+    void patience(Duration limit) throws IOException {
+        ByteBuffer time = ByteBuffer.allocate(2 * Long.BYTES).order(ByteOrder.nativeOrder());
+        time.putLong(limit.toSeconds()).putLong(limit.toNanosPart() / 1000);
+        try {
+            C.setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, time.array(), time.capacity());
+        } catch (LastErrorException e) {
+            throw new IOException("cannot set the socket timeout: " + e.getMessage(), e);
+        }
+    }
+
+    void send(byte[] message) throws IOException {
+        try {
+            C.send(fd, message, new NativeLong(message.length), 0);
+        } catch (LastErrorException e) {
+            throw new IOException("cannot send: " + e.getMessage(), e);
+        }
+    }
+
+    /** So many bytes of a stream. */
+    ByteBuffer receive(int bytes) throws IOException {
+        ByteBuffer all = received(bytes, MSG_WAITALL);
+        if (all.remaining() < bytes) {
+            throw new IOException("the connection closed after " + all.remaining() + " of " + bytes + " bytes");
+        }
+        return all;
+    }
+
+    /** One message. */
+    ByteBuffer receive() throws IOException {
+        return received(1 << 16, 0);
+    }
+
+    private ByteBuffer received(int most, int flags) throws IOException {
+        byte[] buffer = new byte[most];
+        try {
+            int length = C.recv(fd, buffer, new NativeLong(most), flags).intValue();
+            return ByteBuffer.wrap(buffer, 0, length);
+        } catch (LastErrorException e) {
+            throw new IOException("no response: " + e.getMessage(), e);
+        }
+    }
+
+    @Override
+    public void close() {
+        C.close(fd);
+    }
+}

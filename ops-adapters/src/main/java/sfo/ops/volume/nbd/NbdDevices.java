@@ -1,0 +1,264 @@
+package sfo.ops.volume.nbd;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.locks.LockSupport;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.exec.Native;
+import sfo.ops.exec.ProcFs;
+import sfo.ops.volume.nbd.GenericNetlink.Attributes;
+
+/**
+ * The kernel's NBD client: /dev/nbdN devices that send their requests directly to a Unix socket, with no process in
+ * between. It is controlled through netlink, because nbd-client cannot let the kernel choose a free device, name a
+ * device's backend, or give a waiting device a new connection. See linux/nbd-netlink.h and, for the handshake, NBD's
+ * doc/proto.md.
+ */
+public final class NbdDevices {
+    /** How long requests wait for a core daemon that is started anew, before they fail. */
+    private static final Duration RECONNECT = Duration.ofSeconds(30);
+    /** What was on its way to one that is gone is sent anew only after this. */
+    private static final Duration RESEND = Duration.ofSeconds(10);
+    /** As loop devices have it: XFS refuses a device whose blocks are larger than those that it was made on. */
+    private static final long BLOCK = 512;
+
+    private static final int CONNECT = 1;
+    private static final int DISCONNECT = 2;
+    private static final int RECONFIGURE = 3;
+    private static final int INDEX = 1;
+    private static final int SIZE_BYTES = 2;
+    private static final int BLOCK_SIZE_BYTES = 3;
+    private static final int SERVER_FLAGS = 5;
+    private static final int SOCKETS = 7;
+    private static final int DEAD_CONNECTION_TIMEOUT = 8;
+    private static final int BACKEND_IDENTIFIER = 10;
+    private static final int ITEM = 1;
+
+    private static final String DEVICE = "nbd";
+    /** Before the socket in what a device says is behind it: every client that uses netlink makes that file, or leaves it empty. */
+    private static final String OURS = "sfo:";
+
+    private static final String CONNECTED = "03";
+    private static final Duration POLL = Duration.ofMillis(2);
+    private static final Duration BUSY_RETRY = Duration.ofSeconds(3);
+
+    public static final NbdDevices HOST = new NbdDevices(Path.of("/sys/block"), Path.of("/proc/thread-self/net/unix"));
+
+    private final Path blocks;
+    private final Path sockets;
+
+    /**
+     * @param blocks the kernel's folder of block devices
+     * @param sockets its list of Unix sockets
+     */
+    public NbdDevices(Path blocks, Path sockets) {
+        this.blocks = blocks;
+        this.sockets = sockets;
+    }
+
+    /** An export as its server offers it; {@code flags} say whether it knows flushes, and writes that are durable at once. */
+    public record Export(long bytes, int flags) {}
+
+    /** Whether this kernel has such devices, for this thread's network namespace; loads its module if that is all it takes. */
+    public static boolean usable(Exec exec, Call call) throws HostException {
+        if (family().isEmpty() && Exec.find("modprobe").isPresent()) {
+            exec.run(call, "modprobe", "--quiet", "nbd");
+        }
+        return family().isPresent();
+    }
+
+    private static OptionalInt family() throws HostException {
+        try {
+            return GenericNetlink.family("nbd");
+        } catch (IOException e) {
+            throw new HostException("cannot query the kernel for NBD support: " + e.getMessage(), e);
+        }
+    }
+
+    /** The device whose requests go to that socket, whether anybody answers there or not. */
+    public Optional<Path> of(Path socket) {
+        File[] devices = blocks.toFile().listFiles((folder, name) -> name.startsWith(DEVICE));
+        if (devices != null) {
+            for (File device : devices) {
+                if (behind(device.getName()).equals(Optional.of(socket))) {
+                    return Optional.of(Path.of("/dev", device.getName()));
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    private Optional<Path> behind(String device) {
+        try {
+            String backend =
+                    Files.readString(blocks.resolve(device).resolve("backend")).strip();
+            return backend.startsWith(OURS) ? Optional.of(Path.of(backend.substring(OURS.length()))) : Optional.empty();
+        } catch (IOException notInUse) {
+            return Optional.empty();
+        }
+    }
+
+    /** Whether requests of the device of that socket are answered, and not just kept. */
+    public boolean isConnected(Path socket) throws HostException {
+        if (of(socket).isEmpty()) {
+            return false;
+        }
+        try {
+            // any process can give a socket a name that is no text
+            return new String(Files.readAllBytes(sockets), StandardCharsets.UTF_8)
+                    .lines()
+                    .map(line -> line.strip().split(" +", 8))
+                    .anyMatch(f -> f.length == 8 && f[5].equals(CONNECTED) && f[7].equals(socket.toString()));
+        } catch (IOException e) {
+            throw new HostException("cannot read " + sockets + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** A free device becomes that of the socket; one that has lost its server goes on where it was. */
+    public void connect(Path socket, String export, Call call) throws HostException {
+        call.check("connecting to the storage daemon at " + socket);
+        try (KernelSocket client = KernelSocket.unix(socket)) {
+            client.patience(call.left());
+            Export offered = hello(client, export);
+            client.patience(Duration.ZERO);
+            if (!goesOn(socket, client, call)) {
+                Attributes told = to(socket, client)
+                        .number(SIZE_BYTES, offered.bytes())
+                        .number(BLOCK_SIZE_BYTES, BLOCK)
+                        .number(SERVER_FLAGS, (long) offered.flags())
+                        .number(DEAD_CONNECTION_TIMEOUT, RECONNECT.toSeconds());
+                begun(ask(CONNECT, told), socket);
+            }
+        } catch (IOException e) {
+            throw new HostException("the kernel's NBD client cannot use " + socket + ": " + e.getMessage(), e);
+        }
+    }
+
+    private static Attributes to(Path socket, KernelSocket client) {
+        return new Attributes()
+                .text(BACKEND_IDENTIFIER, OURS + socket)
+                .nested(SOCKETS, new Attributes().nested(ITEM, new Attributes().number(ITEM, client.fd)));
+    }
+
+    private boolean goesOn(Path socket, KernelSocket client, Call call) throws IOException, HostException {
+        Optional<Path> device = of(socket);
+        if (device.isEmpty()) {
+            return false;
+        }
+        try {
+            ask(RECONFIGURE, to(socket, client).number(INDEX, number(device.get())));
+            return true;
+        } catch (GenericNetlink.Refused givenUp) { // for an unmount that did not end, say
+            disconnect(socket, call);
+            return false;
+        }
+    }
+
+    private void begun(OptionalInt number, Path socket) throws IOException, HostException {
+        try {
+            Path device = of(socket)
+                    .orElseThrow(
+                            () -> new IOException(
+                                    "the kernel does not report the backend of an NBD device; Linux 5.14 or later is required"));
+            Native.isUsed(device); // a container may lack its node, or the right to open it
+            Path limit = blocks.resolve(String.valueOf(device.getFileName())).resolve("queue/io_timeout");
+            Files.writeString(limit, String.valueOf(RESEND.toMillis()));
+        } catch (IOException e) {
+            ask(DISCONNECT, new Attributes().number(INDEX, number.orElseThrow()));
+            throw e;
+        }
+    }
+
+    private static OptionalInt ask(int command, Attributes told) throws IOException, HostException {
+        OptionalInt family = family();
+        if (family.isEmpty()) {
+            throw new IOException("the nbd kernel module is not loaded");
+        }
+        return GenericNetlink.command(family.getAsInt(), command, told, INDEX);
+    }
+
+    private static int number(Path device) {
+        return Integer.parseInt(String.valueOf(device.getFileName()).substring(DEVICE.length()));
+    }
+
+    /** The first words with a server, up to where requests follow. */
+    public static Export hello(KernelSocket server, String export) throws IOException {
+        ByteBuffer greeting = server.receive(18);
+        if (greeting.getLong() != 0x4e42444d41474943L || greeting.getLong() != 0x49484156454f5054L) {
+            throw new IOException("the peer is not an NBD server");
+        }
+        byte[] name = export.getBytes(StandardCharsets.UTF_8);
+        ByteBuffer answer = ByteBuffer.allocate(20 + name.length);
+        // a fixed newstyle client that wants no padding, and that export
+        answer.putInt(3)
+                .putLong(0x49484156454f5054L)
+                .putInt(1)
+                .putInt(name.length)
+                .put(name);
+        server.send(answer.array());
+        ByteBuffer offered = server.receive(10);
+        return new Export(offered.getLong(), Short.toUnsignedInt(offered.getShort()));
+    }
+
+    /** Takes the device of that socket away. Returns when it is free for others; refused while this host uses it. */
+    public void disconnect(Path socket, Call call) throws HostException {
+        Optional<Path> device = of(socket);
+        if (device.isPresent()) {
+            await(device.get(), () -> !isConnected(socket) || !isUsed(device.get()));
+            fail(device.get());
+            await(device.get(), () -> of(socket).isEmpty());
+        }
+    }
+
+    private static boolean isUsed(Path device) throws HostException {
+        try {
+            return Native.isUsed(device);
+        } catch (IOException e) {
+            throw new HostException("cannot determine what is using " + device + ": " + e.getMessage(), e);
+        }
+    }
+
+    private interface Condition {
+        boolean holds() throws HostException;
+    }
+
+    private static void await(Path device, Condition free) throws HostException {
+        long patience = System.nanoTime() + BUSY_RETRY.toNanos();
+        while (!free.holds()) {
+            if (System.nanoTime() > patience) {
+                throw new HostException(device + " is still in use"
+                        + ProcFs.mountedElsewhere(device.toString()).orElse("; see: lsblk " + device));
+            }
+            LockSupport.parkNanos(POLL.toNanos());
+        }
+    }
+
+    /** Its requests fail from now on, and it is free once nobody uses it. */
+    public static void fail(Path device) throws HostException {
+        try {
+            ask(DISCONNECT, new Attributes().number(INDEX, number(device)));
+        } catch (IOException e) {
+            throw new HostException("cannot disconnect " + device + ": " + e.getMessage(), e);
+        }
+    }
+
+    /**
+     * Whether requests to a device of ours are kept for a server that is gone.
+     *
+     * @param source of a mount
+     */
+    public boolean isDead(String source) throws HostException {
+        Optional<Path> socket =
+                source.startsWith("/dev/" + DEVICE) ? behind(source.substring("/dev/".length())) : Optional.empty();
+        return socket.isPresent() && !isConnected(socket.get());
+    }
+}

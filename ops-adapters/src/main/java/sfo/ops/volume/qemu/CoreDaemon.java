@@ -1,0 +1,328 @@
+package sfo.ops.volume.qemu;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import sfo.config.load.Settings;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.Backing;
+import sfo.protocol.json.Json;
+import sfo.protocol.model.Target;
+
+/**
+ * Command-line arguments and QMP commands for the core daemon: the node {@code vol} on the backing storage, its NBD
+ * export, the bitmaps and the connection to the replica.
+ */
+final class CoreDaemon {
+    static final String NODE = "vol";
+    static final String REMOTE = "remote";
+    /** Node and export of the volume as it was at one instant. */
+    static final String INSTANT = "instant";
+
+    private static final String BACKING = "backing";
+    private static final String IMAGE = "image";
+    private static final String FILTER = "copy-before-write";
+    /** Older agents' exports, which took writes without TLS, have another name: they are opened anew. */
+    private static final String TO_PRIMARY = "tls-to-primary";
+
+    private static final String TO_FRONT = "to-front";
+    private static final int GRANULARITY = 65536;
+    /** Node, export and bitmap of what is to be added to another bitmap. */
+    private static final String MARKS = "marks";
+    /** A year: with the policy BLOCK a write waits for the link as long as it takes. */
+    static final long FOREVER_SECONDS = 31_536_000;
+
+    private static final String WITHOUT_TLS =
+            "the peer runs an older agent without TLS, which this appliance requires; install the same version on both appliances";
+
+    private static final Duration POLL = Duration.ofMillis(2);
+
+    private final StorageDaemon daemon;
+    private final DaemonKeys keys;
+
+    CoreDaemon(StorageDaemon daemon, DaemonKeys keys) {
+        this.daemon = daemon;
+        this.keys = keys;
+    }
+
+    /** The command line of a daemon for this backing, which must exist and be unused. */
+    static List<String> arguments(Backing backing) throws HostException {
+        backing.needOpenable();
+        return arguments(
+                backing.path(),
+                backing.isDevice(),
+                backing.isWrittenDirectly(),
+                backing.volume().bytes());
+    }
+
+    /**
+     * @param direct whether it can be written past this host's cache. One that cannot needs memory for each write, and there may be
+     *     none but what waits for it.
+     */
+    static List<String> arguments(Path backing, boolean device, boolean direct, long bytes) {
+        Map<String, Object> file = new LinkedHashMap<>();
+        file.put("driver", device ? "host_device" : "file");
+        file.put("node-name", BACKING);
+        file.put("filename", backing.toString());
+        file.put("discard", "unmap");
+        file.put("cache", Map.of("direct", direct));
+        return List.of("--blockdev", Json.text(file), "--blockdev", Json.text(volume(BACKING, bytes)));
+    }
+
+    private static Map<String, Object> volume(String over, long bytes) {
+        Map<String, Object> raw = new LinkedHashMap<>();
+        raw.put("driver", "raw");
+        raw.put("node-name", NODE);
+        raw.put("file", over);
+        raw.put("discard", "unmap");
+        // Backings may be larger than the volume, and differ. QEMU requires whole sectors.
+        raw.put("size", (bytes + 511) / 512 * 512);
+        return raw;
+    }
+
+    /** Takes writes from a primary, over TCP with TLS; each is on disk before it is acknowledged if {@code durable}. */
+    void exportTcp(String address, int port, String name, boolean durable, Call call) throws HostException {
+        Map<String, Object> at = Map.of("type", "inet", "data", Map.of("host", address, "port", String.valueOf(port)));
+        serve(Map.of("addr", at, "tls-creds", keys.readBy(daemon, "server", call)), TO_PRIMARY, name, durable, call);
+    }
+
+    /** Takes the front's requests, over a Unix socket. */
+    void exportUnix(Path socket, Call call) throws HostException {
+        Map<String, Object> at = Map.of("type", "unix", "data", Map.of("path", socket.toString()));
+        serve(Map.of("addr", at), TO_FRONT, NODE, false, call);
+    }
+
+    private void serve(Map<String, Object> server, String id, String name, boolean durable, Call call)
+            throws HostException {
+        daemon.execute(call, "nbd-server-start", server);
+        daemon.execute(
+                call,
+                "block-export-add",
+                Map.of(
+                        "type",
+                        "nbd",
+                        "id",
+                        id,
+                        "node-name",
+                        NODE,
+                        "name",
+                        name,
+                        "writable",
+                        true,
+                        "writethrough",
+                        durable));
+    }
+
+    /** Closes the server and every connection to it; when this returns, nobody writes through it. */
+    void stopExport(Call call) throws HostException {
+        if (exported(call).isEmpty()) {
+            try {
+                daemon.execute(call, "nbd-server-stop", Map.of());
+            } catch (Qmp.Refused notRunning) {
+                return;
+            }
+        } else {
+            daemon.execute(call, "nbd-server-stop", Map.of());
+        }
+        while (exported(call).isPresent()) {
+            call.check("closing the export");
+            LockSupport.parkNanos(POLL.toNanos());
+        }
+    }
+
+    boolean servesFront(Call call) throws HostException {
+        return exported(call).equals(Optional.of(TO_FRONT));
+    }
+
+    boolean servesPrimary(Call call) throws HostException {
+        return exported(call).equals(Optional.of(TO_PRIMARY));
+    }
+
+    private Optional<String> exported(Call call) throws HostException {
+        return exports(call).stream()
+                .filter(id -> !id.equals(MARKS) && !id.equals(INSTANT))
+                .findFirst();
+    }
+
+    private List<String> exports(Call call) throws HostException {
+        List<String> ids = new ArrayList<>();
+        for (JsonNode export : daemon.execute(call, "query-block-exports", Map.of())) {
+            ids.add(export.path("id").asText());
+        }
+        return ids;
+    }
+
+    /** Connects to the secondary's export; requests wait so many seconds for a broken link, and fail then. */
+    void connectRemote(Target target, long wait, Call call) throws HostException {
+        dropRemote(call);
+        Map<String, Object> node = Map.of(
+                "driver",
+                "nbd",
+                "node-name",
+                REMOTE,
+                "server",
+                Map.of("type", "inet", "host", target.host(), "port", String.valueOf(target.port())),
+                "export",
+                target.export(),
+                "open-timeout",
+                QemuVolume.SILENCE.toSeconds(),
+                "reconnect-delay",
+                wait,
+                "tls-creds",
+                keys.readBy(daemon, "client", call),
+                "tls-hostname",
+                Settings.Tls.MEMBER);
+        try {
+            daemon.execute(call, "blockdev-add", node);
+        } catch (Qmp.Refused e) {
+            String why = String.valueOf(e.getMessage());
+            throw new HostException(
+                    "cannot connect to " + target.host() + ":" + target.port() + ", export " + target.export() + ": "
+                            + (why.contains("starttls") ? WITHOUT_TLS : why),
+                    e);
+        }
+    }
+
+    void dropRemote(Call call) throws HostException {
+        drop(REMOTE, call);
+    }
+
+    private void drop(String name, Call call) throws HostException {
+        for (JsonNode node : nodes(call)) {
+            if (node.path("node-name").asText().equals(name)) {
+                daemon.execute(call, "blockdev-del", Map.of("node-name", name));
+            }
+        }
+    }
+
+    /** Begins to remember what is written from now on. */
+    void addBitmap(String name, Call call) throws HostException {
+        daemon.execute(call, "block-dirty-bitmap-add", Map.of("node", NODE, "name", name, "granularity", GRANULARITY));
+    }
+
+    /**
+     * Adds to a bitmap. No command does that: zeros are written to a node that keeps nothing, and remembers the same way.
+     *
+     * @param all bytes of the volume
+     * @param socket where the front's requests are taken
+     */
+    void mark(String bitmap, List<Differences.Range> ranges, long all, Path socket, Exec exec, Call call)
+            throws HostException {
+        dropExported(MARKS, call); // those of an agent that was killed
+        try {
+            daemon.execute(call, "blockdev-add", Map.of("driver", "null-co", "node-name", MARKS, "size", all));
+            daemon.execute(
+                    call, "block-dirty-bitmap-add", Map.of("node", MARKS, "name", MARKS, "granularity", GRANULARITY));
+            daemon.execute(
+                    call,
+                    "block-export-add",
+                    Map.of("type", "nbd", "id", MARKS, "node-name", MARKS, "name", MARKS, "writable", true));
+            StringBuilder writes = new StringBuilder();
+            ranges.forEach(range -> writes.append("write -q -z " + range.at() + " " + range.bytes() + "\n"));
+            exec.need(
+                    call,
+                    List.of("qemu-io", "-f", "raw", "nbd+unix:///" + MARKS + "?socket=" + socket),
+                    writes + "quit\n");
+            long meant = ranges.stream().mapToLong(Differences.Range::bytes).sum();
+            long marked = bitmaps(MARKS, call).getOrDefault(MARKS, 0L);
+            if (marked < meant) {
+                throw new HostException("qemu-io marked " + marked + " bytes; expected " + meant);
+            }
+            daemon.execute(
+                    call,
+                    "block-dirty-bitmap-merge",
+                    Map.of("node", NODE, "target", bitmap, "bitmaps", List.of(Map.of("node", MARKS, "name", MARKS))));
+        } finally {
+            dropExported(MARKS, call);
+        }
+    }
+
+    /** An export, and the node of its name. */
+    private void dropExported(String name, Call call) throws HostException {
+        if (exports(call).contains(name)) {
+            daemon.execute(call, "block-export-del", Map.of("id", name, "mode", "hard"));
+        }
+        while (exports(call).contains(name)) {
+            call.check("closing the export of " + name);
+            LockSupport.parkNanos(POLL.toNanos());
+        }
+        drop(name, call);
+    }
+
+    /**
+     * Exports the volume as it is now: what is overwritten from now on goes into {@code image} first. Should that fail, or take
+     * seconds, the export breaks, and no client's write does, as it would by a backup job.
+     */
+    void holdInstant(Backing backing, Backing image, Call call) throws HostException {
+        Map<String, Object> file = new LinkedHashMap<>(Map.of("driver", "file", "node-name", IMAGE, "locking", "off"));
+        file.putAll(Map.of("filename", image.path().toString(), "cache", Map.of("direct", image.isWrittenDirectly())));
+        file.putAll(Map.of("discard", "unmap", "detect-zeroes", "unmap"));
+        daemon.execute(call, "blockdev-add", file);
+        Map<String, Object> filter =
+                new LinkedHashMap<>(Map.of("driver", FILTER, "node-name", FILTER, "discard", "unmap"));
+        filter.putAll(Map.of("file", BACKING, "target", IMAGE, "on-cbw-error", "break-snapshot", "cbw-timeout", 3));
+        daemon.execute(call, "blockdev-add", filter);
+        layOver(FILTER, backing, call);
+        Map<String, Object> then =
+                new LinkedHashMap<>(Map.of("driver", "raw", "node-name", INSTANT, "read-only", true));
+        then.putAll(Map.of(
+                "file",
+                Map.of("driver", "snapshot-access", "file", FILTER),
+                "size",
+                backing.volume().bytes()));
+        daemon.execute(call, "blockdev-add", then);
+        daemon.execute(call, "block-export-add", Map.of("type", "nbd", "id", INSTANT, "node-name", INSTANT));
+    }
+
+    /** From wherever {@link #holdInstant} came to. */
+    void dropInstant(Backing backing, Call call) throws HostException {
+        dropExported(INSTANT, call);
+        layOver(BACKING, backing, call);
+        drop(FILTER, call);
+        drop(IMAGE, call);
+    }
+
+    private void layOver(String node, Backing backing, Call call) throws HostException {
+        Map<String, Object> volume = volume(node, backing.volume().bytes());
+        daemon.execute(call, "blockdev-reopen", Map.of("options", List.of(volume)));
+    }
+
+    void dropBitmap(String name, Call call) throws HostException {
+        daemon.execute(call, "block-dirty-bitmap-remove", Map.of("node", NODE, "name", name));
+    }
+
+    /** Bytes written since each bitmap was added (or last copied), by its name, oldest first. */
+    Map<String, Long> bitmaps(Call call) throws HostException {
+        return bitmaps(NODE, call);
+    }
+
+    private Map<String, Long> bitmaps(String of, Call call) throws HostException {
+        Map<String, Long> found = new LinkedHashMap<>();
+        for (JsonNode node : nodes(call)) {
+            if (node.path("node-name").asText().equals(of)) {
+                for (JsonNode bitmap : node.path("dirty-bitmaps")) {
+                    if (bitmap.has("name")) {
+                        found.put(
+                                bitmap.path("name").asText(),
+                                bitmap.path("count").asLong());
+                    }
+                }
+            }
+        }
+        return found;
+    }
+
+    private List<JsonNode> nodes(Call call) throws HostException {
+        List<JsonNode> nodes = new ArrayList<>();
+        daemon.execute(call, "query-named-block-nodes", Map.of("flat", true)).forEach(nodes::add);
+        return nodes;
+    }
+}

@@ -1,0 +1,96 @@
+package sfo.ops.volume.qemu;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.volume.Backing;
+import sfo.ops.volume.Mirror;
+
+/**
+ * Finds the ranges in which a partly filled replica differs when no record of them exists, such as after a failed
+ * primary or an interrupted copy. Each appliance reads its own disk, and only checksums are sent. A bitmap tracks the
+ * writes made in the meantime.
+ */
+record Differences(Backing here, Mirror.OtherSide there) {
+    /** Pieces at once: who is told to stop waits for no more. */
+    private static final int AT_ONCE = 128;
+    /** What cannot be read somewhere is copied; after so many in a row there is nobody who could tell. */
+    private static final int REFUSALS = 3;
+
+    /** Some bytes of the volume. */
+    record Range(long at, long bytes) {}
+
+    /** Told of each part in turn: where it begins, and what differs in it. */
+    @FunctionalInterface
+    interface Part {
+        void compared(long at, List<Range> differ) throws HostException;
+    }
+
+    /** @param stopped asked while it waits for the other side */
+    void find(BooleanSupplier stopped, Part part, Call call) throws HostException {
+        long all = here.volume().bytes();
+        long step = (long) AT_ONCE * Mirror.PIECE;
+        int refusals = 0;
+        for (long at = 0; at < all; at += step) {
+            List<Range> differ;
+            try {
+                differ = differ(at / Mirror.PIECE, stopped, call);
+                refusals = 0;
+            } catch (HostException e) {
+                refusals++;
+                if (stopped.getAsBoolean() || refusals == REFUSALS) {
+                    throw e;
+                }
+                differ = List.of(new Range(at, Math.min(step, all - at)));
+            }
+            part.compared(at, differ);
+        }
+    }
+
+    private List<Range> differ(long first, BooleanSupplier stopped, Call call) throws HostException {
+        FutureTask<List<Long>> asked = new FutureTask<>(() -> there.sums(first, AT_ONCE));
+        Thread both = new Thread(asked, "sums of " + here.volume().name());
+        both.setDaemon(true);
+        both.start(); // the disks of both read at the same time
+        List<Long> mine = here.sums(first, AT_ONCE, call);
+        List<Long> theirs = answer(asked, stopped);
+        if (mine.size() != theirs.size()) {
+            throw new HostException("the primary and the replica differ in size");
+        }
+        List<Range> differ = new ArrayList<>();
+        for (int i = 0; i < mine.size(); i++) {
+            if (!mine.get(i).equals(theirs.get(i))) {
+                long at = (first + i) * Mirror.PIECE;
+                differ.add(new Range(at, Math.min(Mirror.PIECE, here.volume().bytes() - at)));
+            }
+        }
+        return differ;
+    }
+
+    private static List<Long> answer(FutureTask<List<Long>> asked, BooleanSupplier stopped) throws HostException {
+        while (true) {
+            if (stopped.getAsBoolean()) {
+                throw new HostException("the comparison with the replica was stopped");
+            }
+            try {
+                return asked.get(50, TimeUnit.MILLISECONDS);
+            } catch (TimeoutException e) {
+                // asked again whether to stop
+            } catch (ExecutionException e) {
+                if (e.getCause() instanceof HostException refused) {
+                    throw refused;
+                }
+                throw new HostException(String.valueOf(e.getMessage()), e);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new HostException("the agent is shutting down", e);
+            }
+        }
+    }
+}

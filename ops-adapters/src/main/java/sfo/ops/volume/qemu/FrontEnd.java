@@ -1,0 +1,147 @@
+package sfo.ops.volume.qemu;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.fs.Mounts;
+import sfo.ops.volume.nbd.NbdDevices;
+import sfo.protocol.json.Json;
+import sfo.protocol.model.Volume;
+
+/**
+ * Presents a primary volume to its host: as a device of the kernel's NBD client or, if that is unavailable, as a file
+ * that a second storage daemon exports through FUSE. Both send their requests to the core daemon's socket and wait
+ * while that daemon restarts. A volume keeps the method it started with.
+ */
+final class FrontEnd {
+    private static final Logger LOG = LoggerFactory.getLogger(FrontEnd.class);
+    /** How long the second daemon waits for a core daemon that is started anew, before writes fail. */
+    private static final int RECONNECT_SECONDS = 30;
+
+    final StorageDaemon daemon;
+    private final Exec exec;
+    private final Path folder;
+    private final boolean kernel;
+    private final NbdDevices devices = NbdDevices.HOST;
+
+    /**
+     * @param folder where the socket and the file lie
+     * @param kernel whether its own client may be used
+     * @param event told what a second daemon has to say
+     */
+    FrontEnd(Exec exec, Path folder, boolean kernel, Consumer<JsonNode> event) {
+        this.exec = exec;
+        this.folder = folder;
+        this.kernel = kernel;
+        this.daemon = new StorageDaemon(exec, folder, "front", event);
+    }
+
+    /** Where its requests are taken. */
+    Path socket() {
+        return folder.resolve("nbd");
+    }
+
+    /** The device or file that is the volume. */
+    Path disk() {
+        return devices.of(socket()).orElse(file());
+    }
+
+    private Path file() {
+        return folder.resolve("disk");
+    }
+
+    /** Whether requests are passed on. */
+    boolean running() throws HostException {
+        return daemon.running() || devices.isConnected(socket());
+    }
+
+    /** The core daemon takes requests already. */
+    void start(Volume volume, Call call) throws HostException {
+        if (daemon.running()) {
+            daemon.monitor(call);
+            return;
+        }
+        Mounts.clearDead(exec, file(), call);
+        if (devices.of(socket()).isPresent()) {
+            devices.connect(socket(), CoreDaemon.NODE, call);
+            return;
+        }
+        if (wantsDevice(volume) && isDevice(call)) {
+            return;
+        }
+        try {
+            if (!Files.exists(file())) {
+                Files.createFile(file());
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot create " + file() + ": " + e.getMessage(), e);
+        }
+        daemon.start(arguments(), call);
+    }
+
+    /** OpenZFS would divide a device into partitions, and a pool that was made on a file has none. */
+    private boolean wantsDevice(Volume volume) {
+        return kernel && volume.fileSystem() != Volume.FileSystem.ZFS;
+    }
+
+    /** Whatever a kernel has against it, the volume is served. */
+    private boolean isDevice(Call call) throws HostException {
+        try {
+            if (!NbdDevices.usable(exec, call)) {
+                return false;
+            }
+            devices.connect(socket(), CoreDaemon.NODE, call);
+            return true;
+        } catch (HostException e) {
+            LOG.warn("{} is served through FUSE, which is slower: {}", folder, e.getMessage());
+            forget(call);
+            return false;
+        }
+    }
+
+    private List<String> arguments() {
+        Map<String, Object> client = Map.of(
+                "driver",
+                "nbd",
+                "node-name",
+                "volume",
+                "server",
+                Map.of("type", "unix", "path", socket().toString()),
+                "export",
+                CoreDaemon.NODE,
+                "reconnect-delay",
+                RECONNECT_SECONDS);
+        return List.of(
+                "--blockdev",
+                Json.text(client),
+                "--export",
+                "type=fuse,id=file,node-name=volume,writable=on,growable=off,mountpoint="
+                        + StorageDaemon.escaped(file()));
+    }
+
+    /** The volume is neither device nor file any more; nor is what a dead one left. Refused while somebody uses it. */
+    void end(Call call) throws HostException {
+        forget(call);
+        daemon.end(call);
+        Mounts.clearDead(exec, file(), call);
+        try {
+            Files.deleteIfExists(file());
+        } catch (IOException e) {
+            throw new HostException("cannot remove " + file() + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** Nothing is left of what the kernel knows of the disk: another primary may have written there since. */
+    void forget(Call call) throws HostException {
+        devices.disconnect(socket(), call);
+    }
+}

@@ -1,0 +1,41 @@
+package sfo.ops.volume.qemu;
+
+import java.time.Duration;
+import java.util.Optional;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.api.Lack;
+import sfo.ops.exec.Exec;
+
+/** Finds out whether the installed QEMU has the FUSE export, which some distributions leave out. */
+final class FuseExport {
+    private final Exec exec;
+
+    /** The modification time of the program that was last found to have it. */
+    private volatile long confirmed = -1;
+
+    FuseExport(Exec exec) {
+        this.exec = exec;
+    }
+
+    /** Empty also if QEMU is not installed, which is reported separately. */
+    Optional<Lack> lack() {
+        long modified = Exec.find(StorageDaemon.TOOL)
+                .map(tool -> tool.toFile().lastModified())
+                .orElse(confirmed);
+        if (modified == confirmed) {
+            return Optional.empty();
+        }
+        try {
+            if (!exec.need(Call.within(Duration.ofSeconds(10)), StorageDaemon.TOOL, "--help")
+                    .contains("fuse")) {
+                return Optional.of(new Lack(
+                        "the FUSE export of " + StorageDaemon.TOOL, "install a QEMU built with --enable-fuse"));
+            }
+            confirmed = modified;
+            return Optional.empty();
+        } catch (HostException e) {
+            return Optional.of(new Lack("a working " + StorageDaemon.TOOL, "reinstall QEMU (" + e.getMessage() + ")"));
+        }
+    }
+}

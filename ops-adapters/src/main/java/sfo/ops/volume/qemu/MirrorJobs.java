@@ -1,0 +1,234 @@
+package sfo.ops.volume.qemu;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.protocol.model.Volume;
+
+/** The background jobs of the core daemon: the mirror job, and copies of the ranges marked in a bitmap. */
+final class MirrorJobs {
+    private static final String JOB = "mirror";
+    private static final Duration POLL = Duration.ofMillis(2);
+
+    /** What the mirror job does; {@code NONE} if there is none. */
+    enum Mirroring {
+        NONE,
+        COPYING,
+        READY
+    }
+
+    private final StorageDaemon daemon;
+    private final long limit;
+
+    /** @param limit bytes a second that a replica which is behind is sent; 0: as many as go through */
+    MirrorJobs(StorageDaemon daemon, long limit) {
+        this.daemon = daemon;
+        this.limit = limit;
+    }
+
+    /** Begins to mirror, and to copy {@code everything} unless both sides are equal. */
+    void startMirror(boolean everything, Volume.Mode mode, Call call) throws HostException {
+        daemon.execute(
+                call,
+                "blockdev-mirror",
+                Map.of(
+                        "job-id",
+                        JOB,
+                        "device",
+                        CoreDaemon.NODE,
+                        "target",
+                        CoreDaemon.REMOTE,
+                        "sync",
+                        everything ? "full" : "none",
+                        "copy-mode",
+                        mode == Volume.Mode.SYNCHRONOUS ? "write-blocking" : "background",
+                        "speed",
+                        everything ? limit : 0,
+                        "on-source-error",
+                        "report",
+                        "on-target-error",
+                        "report",
+                        "auto-dismiss",
+                        false));
+    }
+
+    /**
+     * Holds a mirror to the limit while it copies, also one that an agent with another limit began; never once both sides
+     * are equal, when in the background goes what clients write.
+     */
+    void pace(Mirroring mirroring, Call call) throws HostException {
+        if (mirroring != Mirroring.NONE) {
+            try {
+                daemon.execute(
+                        call,
+                        "block-job-set-speed",
+                        Map.of("device", JOB, "speed", mirroring == Mirroring.COPYING ? limit : 0));
+            } catch (Qmp.Refused endedMeanwhile) {
+                // the next look finds that
+            }
+        }
+    }
+
+    /** Whether the limit holds back a copy of so many bytes for longer than a second. */
+    boolean holdsBack(long bytes) {
+        return limit > 0 && bytes > limit;
+    }
+
+    /** A mirror that broke off is NONE, also while its job waits to be dismissed. */
+    Mirroring mirror(Call call) throws HostException {
+        String status = job(JOB, call).map(j -> j.path("status").asText()).orElse("");
+        return switch (status) {
+            case "", "concluded", "aborting" -> Mirroring.NONE;
+            case "ready" -> Mirroring.READY;
+            default -> Mirroring.COPYING;
+        };
+    }
+
+    private Optional<JsonNode> job(String id, Call call) throws HostException {
+        for (JsonNode job : daemon.execute(call, "query-jobs", Map.of())) {
+            if (job.path("id").asText().equals(id)) {
+                return Optional.of(job);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Ends a ready mirror when every write is delivered. @throws HostException if it broke off instead */
+    void endMirror(Call call) throws HostException {
+        Optional<String> error = end(JOB, false, call);
+        if (error.isPresent()) {
+            throw new HostException("the mirror failed before its last write was delivered: " + error.get());
+        }
+    }
+
+    /** Ends whatever copies or mirrors, at once. Returns why one had broken off by itself. */
+    Optional<String> endJobs(Call call) throws HostException {
+        Optional<String> why = Optional.empty();
+        for (JsonNode job : daemon.execute(call, "query-jobs", Map.of())) {
+            if (job.path("status").asText().equals("ready") && isIdle(job)) {
+                noticeBrokenLink(call);
+            }
+            Optional<String> error = end(job.path("id").asText(), true, call);
+            if (job.path("status").asText().equals("concluded")) {
+                why = error;
+            }
+        }
+        return why;
+    }
+
+    /** Whether a mirror that is up to date is waiting for a write. */
+    boolean hasPendingWrites(Call call) throws HostException {
+        return job(JOB, call)
+                .filter(job -> job.path("status").asText().equals("ready") && !isIdle(job))
+                .isPresent();
+    }
+
+    /** No write of a client is on its way. */
+    private static boolean isIdle(JsonNode job) {
+        return job.path("current-progress").asLong()
+                == job.path("total-progress").asLong();
+    }
+
+    /**
+     * Of an idle mirror nobody has learnt yet that its link is broken. Whoever takes the link away would, and the daemon would be
+     * deaf for as long as requests wait for such a link. Asked to end in order the mirror learns it, and can be told to give up;
+     * one with writes on their way knows, and would be deaf by that.
+     */
+    private void noticeBrokenLink(Call call) throws HostException {
+        cancel(JOB, false, call);
+        LockSupport.parkNanos(POLL.toNanos());
+    }
+
+    private Optional<String> end(String id, boolean force, Call call) throws HostException {
+        boolean asked = false;
+        while (true) {
+            JsonNode job = job(id, call).orElse(null);
+            if (job == null) {
+                return Optional.empty();
+            }
+            if (job.path("status").asText().equals("concluded")) {
+                dismiss(id, call);
+                return Optional.ofNullable(job.path("error").asText(null));
+            }
+            // QEMU gives up a broken link only once it has noticed that: one cancel by force may come too early
+            if (force || !asked) {
+                cancel(id, force, call);
+                asked = true;
+            }
+            call.check("stopping job " + id);
+            LockSupport.parkNanos(POLL.toNanos());
+        }
+    }
+
+    private void cancel(String id, boolean force, Call call) throws HostException {
+        try {
+            daemon.execute(call, "block-job-cancel", Map.of("device", id, "force", force));
+        } catch (Qmp.Refused endingAnyway) {
+            Optional<String> status = job(id, call).map(j -> j.path("status").asText());
+            if (status.isPresent()
+                    && !status.get().equals("concluded")
+                    && !status.get().equals("aborting")) {
+                throw endingAnyway;
+            }
+        }
+    }
+
+    private void dismiss(String id, Call call) throws HostException {
+        try {
+            daemon.execute(call, "job-dismiss", Map.of("id", id));
+        } catch (Qmp.Refused dismissedByAnother) {
+            if (job(id, call).isPresent()) {
+                throw dismissedByAnother;
+            }
+        }
+    }
+
+    /**
+     * Copies to the remote what the bitmap says, and clears it; it stays as it was if that fails.
+     *
+     * @param limited whether it may take its time
+     */
+    void copyDirty(String bitmap, boolean limited, Call call) throws HostException {
+        String id = "copy";
+        daemon.execute(
+                call,
+                "blockdev-backup",
+                Map.of(
+                        "job-id",
+                        id,
+                        "device",
+                        CoreDaemon.NODE,
+                        "target",
+                        CoreDaemon.REMOTE,
+                        "sync",
+                        "incremental",
+                        "bitmap",
+                        bitmap,
+                        "speed",
+                        limited ? limit : 0,
+                        "on-target-error",
+                        "report",
+                        "auto-dismiss",
+                        false));
+        while (true) {
+            JsonNode job = job(id, call).orElseThrow(() -> new HostException("the copy to the replica was cancelled"));
+            if (job.path("status").asText().equals("concluded")) {
+                dismiss(id, call);
+                if (job.has("error")) {
+                    throw new HostException("the copy to the replica failed: "
+                            + job.path("error").asText());
+                }
+                return;
+            }
+            if (call.left().isZero()) {
+                end(id, true, Call.within(Duration.ofSeconds(5)));
+                throw new HostException("timed out while copying to the replica");
+            }
+            LockSupport.parkNanos(POLL.toNanos());
+        }
+    }
+}

@@ -1,0 +1,175 @@
+package sfo.ops.volume.qemu;
+
+import java.util.Map;
+import java.util.Optional;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.network.Namespace;
+import sfo.ops.network.PathMtu;
+import sfo.ops.volume.Mirror;
+import sfo.ops.volume.state.Claims;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordStamps;
+import sfo.protocol.model.Cidr;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Target;
+import sfo.protocol.model.Volume;
+
+/** The mirror operations on the primary. Call with the {@link QemuVolume} locked. */
+final class Primary {
+    private Primary() {}
+
+    static void connect(
+            QemuMirror mirror,
+            QemuVolume side,
+            Volume volume,
+            Claim claim,
+            Target target,
+            boolean equal,
+            Mirror.OtherSide other,
+            Call call)
+            throws HostException {
+        side.examine(call);
+        MirrorRecord record = side.needRecord();
+        if (record.role() != Role.PRIMARY || !side.coreDaemon.running()) {
+            throw new HostException("volume " + volume.name()
+                    + " is not primary on this appliance, so it cannot be mirrored from here");
+        }
+        Claims.refuseStale(record, claim);
+        boolean same = record.target().equals(Optional.of(target));
+        if (same
+                && (side.resyncing() || side.jobs.mirror(call) != MirrorJobs.Mirroring.NONE)
+                && record.sync() != Sync.SOLO) {
+            return;
+        }
+        if (record.sync() == Sync.BLOCKED) {
+            throw new HostException("writes to volume " + volume.name() + " are waiting for "
+                    + record.target().map(Target::host).orElse("the replica")
+                    + "; the volume cannot be mirrored to another replica until they are delivered (policy BLOCK)");
+        }
+        if (same && volume.onLinkLoss() == Volume.LinkLoss.BLOCK) {
+            throw new HostException(
+                    "volume " + volume.name() + " has been standalone since " + record.since() + ", and "
+                            + target.host() + " still offers the previous export; close that target, then reopen it");
+        }
+        if (!equal) {
+            refuseAnotherStall(mirror, side, target, call);
+        }
+        side.stalls.reset();
+        begin(mirror, side, record.of(volume).under(claim), target, equal, other, call);
+    }
+
+    /** A resync that cannot finish would stall clients again and leave the replica unusable. */
+    private static void refuseAnotherStall(QemuMirror mirror, QemuVolume side, Target target, Call call)
+            throws HostException {
+        if (side.stalls.stalledRecently(System.nanoTime())) {
+            Optional<String> fault =
+                    PathMtu.fault(mirror.exec(), Namespace.OWN, Cidr.literal("replica", target.host()), call);
+            if (fault.isPresent()) {
+                throw new HostException(fault.get());
+            }
+        }
+        if (side.stalls.shouldPause(System.nanoTime())) {
+            throw new HostException("the replica stalled repeatedly; the next attempt follows within a minute");
+        }
+    }
+
+    private static void begin(
+            QemuMirror mirror,
+            QemuVolume side,
+            MirrorRecord record,
+            Target target,
+            boolean equal,
+            Mirror.OtherSide other,
+            Call call)
+            throws HostException {
+        Volume volume = record.volume();
+        boolean block = volume.onLinkLoss() == Volume.LinkLoss.BLOCK;
+        long wait = block ? CoreDaemon.FOREVER_SECONDS : GroupConsistency.HOLD_SECONDS;
+        side.stopResync(call);
+        side.jobs.endJobs(call);
+        mirror.instant().mend(side);
+        side.core.connectRemote(target, wait, call);
+        Secondary.boundSilence(side);
+        if (!equal) {
+            askFor(other, side, call);
+        }
+        String session = Secondary.session(target);
+        Optional<String> base = Secondary.base(target);
+        Optional<String> since = equal ? Optional.empty() : base.map(QemuVolume::bitmap);
+        Map<String, Long> remembered = side.core.bitmaps(call);
+        for (String bitmap : remembered.keySet()) {
+            if (!since.equals(Optional.of(bitmap))) {
+                side.core.dropBitmap(bitmap, call);
+            }
+        }
+        boolean compares = since.isPresent() && !remembered.containsKey(since.get());
+        if (compares) {
+            since = Optional.of(Resync.DIFFERENT);
+            side.core.addBitmap(Resync.DIFFERENT, call);
+        }
+        side.core.addBitmap(QemuVolume.bitmap(session), call);
+        MirrorRecord next = record.linked(session, base.orElse(""), Optional.of(target));
+        if (next.sync() != Sync.SYNCING) {
+            next = next.as(Role.PRIMARY, Sync.SYNCING, next.sync() == Sync.SOLO ? next.since() : side.lastAlive(next));
+        }
+        side.save(next);
+        if (since.isPresent()) {
+            Optional<Differences> differences = compares
+                    ? Optional.of(new Differences(mirror.backing(side.group, volume), other))
+                    : Optional.empty();
+            Resync resync = new Resync(mirror.exec(), side, next, since.get(), differences);
+            side.resync(resync);
+            resync.start();
+        } else {
+            side.jobs.startMirror(!equal, volume.mode(), call);
+            side.examine(call);
+        }
+    }
+
+    private static void askFor(Mirror.OtherSide other, QemuVolume side, Call call) throws HostException {
+        try {
+            other.begins();
+        } catch (HostException e) {
+            side.core.dropRemote(call);
+            throw e;
+        }
+    }
+
+    static void disconnect(QemuVolume side, Call call) throws HostException {
+        side.examine(call);
+        MirrorRecord record = side.needRecord();
+        if (record.role() != Role.PRIMARY || !side.coreDaemon.running()) {
+            return;
+        }
+        if (record.sync() == Sync.BLOCKED) {
+            throw new HostException("writes to volume " + side.name + " are waiting for "
+                    + record.target().map(Target::host).orElse("the replica")
+                    + " and cannot be delivered: repair the link first, or accept the loss of these writes");
+        }
+        boolean inOrder = record.sync() == Sync.REPLICATING;
+        side.stopResync(call);
+        if (inOrder && !side.core.bitmaps(call).containsKey(QemuVolume.ORDERLY)) {
+            side.core.addBitmap(QemuVolume.ORDERLY, call);
+        }
+        side.save(record.in(Sync.SOLO, RecordStamps.now()));
+        if (inOrder) {
+            side.jobs.endMirror(call);
+        }
+        side.jobs.endJobs(call);
+        side.core.dropRemote(call);
+    }
+
+    /** Releases the writes that wait, by the policy BLOCK, for a replica that no longer exists. */
+    static void stopWaiting(QemuVolume side, Call call) throws HostException {
+        side.examine(call);
+        MirrorRecord record = side.needRecord();
+        if (record.sync() == Sync.BLOCKED) {
+            side.save(record.in(Sync.SOLO, record.since()));
+            side.jobs.endJobs(call);
+            side.core.dropRemote(call);
+        }
+    }
+}

@@ -1,0 +1,230 @@
+package sfo.ops.volume.qemu;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import sfo.ops.api.Adapter;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.api.Lack;
+import sfo.ops.exec.Tools;
+import sfo.ops.volume.fs.Mounts;
+import sfo.ops.volume.state.Claims;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordStamps;
+import sfo.protocol.json.Json;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.plan.Facts;
+import sfo.protocol.plan.Resource.PrimaryVolume;
+
+/** Promotes a volume to primary: disconnects other writers, writes the record and exposes the volume as a file. */
+final class PrimaryAdapter implements Adapter<PrimaryVolume> {
+    private final QemuMirror mirror;
+
+    PrimaryAdapter(QemuMirror mirror) {
+        this.mirror = mirror;
+    }
+
+    @Override
+    public Class<PrimaryVolume> kind() {
+        return PrimaryVolume.class;
+    }
+
+    @Override
+    public List<Lack> lacks() {
+        List<Lack> tools = Tools.lacks(
+                Map.of(
+                        "qemu-storage-daemon",
+                        "qemu-system-common",
+                        "qemu-io",
+                        "qemu-utils",
+                        "setsid",
+                        "util-linux",
+                        "blkid",
+                        "util-linux",
+                        "wipefs",
+                        "util-linux"),
+                true);
+        return Stream.concat(tools.stream(), mirror.fuseLack(false).stream()).toList();
+    }
+
+    @Override
+    public Facts inspect(PrimaryVolume resource, Call call) throws HostException {
+        Facts[] found = {Facts.NOTHING};
+        mirror.with(resource.group(), resource.volume().name(), side -> {
+            Optional<MirrorRecord> record = side.record();
+            if (record.isPresent() && record.get().role() == Role.PRIMARY) {
+                found[0] = Facts.of(
+                        "role",
+                        "primary",
+                        "claim",
+                        Json.text(record.get().claim()),
+                        "serving",
+                        serves(side, call) ? "yes" : "no");
+            } else if (record.isPresent()) {
+                found[0] = Facts.of(
+                        "role",
+                        "replica",
+                        "content",
+                        content(record.get().sync()),
+                        "daemon",
+                        side.coreDaemon.running() ? "yes" : "no");
+            }
+        });
+        return found[0];
+    }
+
+    /** Coarser than the state: a replica that loses its primary between two looks is still the same replica. */
+    private static String content(Sync sync) {
+        return switch (sync) {
+            case REPLICATING, LOST, CLEAN -> "fit";
+            default -> sync.name().toLowerCase(Locale.ROOT);
+        };
+    }
+
+    @Override
+    public boolean holds(PrimaryVolume resource, Facts facts) {
+        return facts.get("role").equals("primary")
+                && facts.get("serving").equals("yes")
+                && facts.get("claim").equals(Json.text(resource.claim()));
+    }
+
+    @Override
+    public void apply(PrimaryVolume resource, Call call) throws HostException {
+        mirror.with(resource.group(), resource.volume().name(), side -> {
+            side.examine(call);
+            MirrorRecord record = side.needRecord();
+            Claims.refuseStale(record, resource.claim());
+            if (!side.coreDaemon.running() || record.role() != Role.PRIMARY) {
+                mirror.guard(side, resource.volume()).verify(call);
+            }
+            if (record.role() != Role.PRIMARY && record.sync() == Sync.INCONSISTENT) {
+                throw new HostException("volume " + side.name + " is inconsistent: a resync has been incomplete since "
+                        + record.since() + ", so this replica cannot be promoted. Bring the primary back online first");
+            }
+            if (record.role() != Role.PRIMARY) {
+                Secondary.stopExport(side, call); // cuts whoever wrote until now
+                side.front.forget(call);
+            }
+            side.save(record.role() == Role.PRIMARY ? again(side, record, resource) : promoted(side, record, resource));
+            serve(side, resource, call);
+        });
+    }
+
+    private static MirrorRecord promoted(QemuVolume side, MirrorRecord record, PrimaryVolume resource) {
+        Sync was = record.sync() == Sync.REPLICATING ? Sync.LOST : record.sync();
+        Instant since = record.sync() == Sync.REPLICATING ? side.lastAlive(record) : record.since();
+        return record.of(resource.volume())
+                .after(Optional.of(new MirrorRecord.Prior(record.role(), record.claim(), was, since, record.boot())))
+                .under(resource.claim())
+                .linked("", "", Optional.empty())
+                .as(Role.PRIMARY, Sync.SOLO, was == Sync.LOST ? since : RecordStamps.now());
+    }
+
+    private static MirrorRecord again(QemuVolume side, MirrorRecord record, PrimaryVolume resource) {
+        MirrorRecord next = record.of(resource.volume()).under(resource.claim());
+        if (!side.coreDaemon.running() && record.sync() != Sync.SOLO) {
+            boolean synced = record.sync() != Sync.SYNCING;
+            if (synced) {
+                side.goesAlone();
+            }
+            next = next.as(Role.PRIMARY, Sync.SOLO, synced ? side.lastAlive(record) : record.since());
+        }
+        return next;
+    }
+
+    private void serve(QemuVolume side, PrimaryVolume resource, Call call) throws HostException {
+        mirror.startCore(side, resource.volume(), call);
+        if (!side.core.servesFront(call)) {
+            side.core.stopExport(call); // one that an agent had begun, and was killed
+            try {
+                Files.deleteIfExists(side.front.socket());
+            } catch (IOException e) {
+                throw new HostException("cannot remove " + side.front.socket() + ": " + e.getMessage(), e);
+            }
+            side.core.exportUnix(side.front.socket(), call);
+        }
+        side.front.start(resource.volume(), call);
+    }
+
+    @Override
+    public void revert(PrimaryVolume resource, Facts before, Call call) throws HostException {
+        mirror.with(resource.group(), resource.volume().name(), side -> {
+            Optional<MirrorRecord> record = side.record();
+            if (record.isEmpty()) {
+                return;
+            }
+            side.examine(call);
+            boolean left = before.get("role").equals("primary");
+            if (left && !before.get("served").equals("yes")) {
+                restorePrimary(side, before, call);
+            } else {
+                demote(side, before, call);
+            }
+        });
+    }
+
+    private void restorePrimary(QemuVolume side, Facts before, Call call) throws HostException {
+        MirrorRecord record = side.needRecord();
+        if (record.role() == Role.PRIMARY) {
+            side.save(record.under(Json.read(before.get("claim"), Claim.class)));
+            if (before.get("serving").equals("no")) {
+                end(side, call);
+            }
+        }
+    }
+
+    /** A replica that had a daemon has one again; one of its own has nothing left of what the primary knew. */
+    private void demote(QemuVolume side, Facts before, Call call) throws HostException {
+        if (side.needRecord().role() == Role.PRIMARY) {
+            if (!Mounts.of(side.front.disk()).isEmpty()) {
+                side.takeDown(call); // says where it is mounted
+            }
+            side.stopResync(call);
+            if (side.coreDaemon.running() && side.needRecord().sync() == Sync.REPLICATING) {
+                Primary.disconnect(side, call);
+            }
+            side.save(demoted(side, before.get("served").equals("yes"), call));
+        }
+        if (side.front.running() || !side.coreDaemon.running() || side.core.servesFront(call)) {
+            end(side, call);
+            if (before.get("daemon").equals("yes") && !before.get("role").equals("primary")) {
+                mirror.startCore(side, side.needRecord().volume(), call);
+            }
+        }
+    }
+
+    /** @param served whether clients may have written to it: then it is no longer what it was before its promotion */
+    private static MirrorRecord demoted(QemuVolume side, boolean served, Call call) throws HostException {
+        MirrorRecord record = side.needRecord();
+        boolean equal = side.coreDaemon.running() && side.core.bitmaps(call).getOrDefault(QemuVolume.ORDERLY, 1L) == 0;
+        MirrorRecord next = record.linked("", "", Optional.empty()).after(Optional.empty());
+        if (equal) {
+            return next.as(Role.IDLE, Sync.CLEAN, RecordStamps.now());
+        }
+        Optional<MirrorRecord.Prior> prior = record.prior();
+        return prior.isPresent() && !served ? next.again(prior.get()) : side.ended(next);
+    }
+
+    private void end(QemuVolume side, Call call) throws HostException {
+        side.takeDown(call);
+        side.coreDaemon.end(call);
+        mirror.instant().mend(side);
+        try {
+            Files.deleteIfExists(side.front.socket());
+        } catch (IOException e) {
+            throw new HostException("cannot remove " + side.front.socket() + ": " + e.getMessage(), e);
+        }
+    }
+
+    private static boolean serves(QemuVolume side, Call call) throws HostException {
+        return side.coreDaemon.running() && side.front.running() && side.core.servesFront(call);
+    }
+}

@@ -1,0 +1,118 @@
+package sfo.ops.volume.qemu;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.volume.Backing;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordFile;
+import sfo.ops.volume.state.RecordStamps;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Volume;
+
+/**
+ * Creates the backing storage and the record of one volume of the built-in mirror on this appliance. Call with the
+ * {@link QemuVolume} locked.
+ */
+final class Provisioning {
+    private final QemuMirror mirror;
+    private final QemuVolume side;
+    private final Volume volume;
+    private final Backing backing;
+    private final BackingGuard guard;
+
+    Provisioning(QemuMirror mirror, QemuVolume side, Volume volume) {
+        this.mirror = mirror;
+        this.side = side;
+        this.volume = volume;
+        this.backing = mirror.backing(side.group, volume);
+        this.guard = mirror.guard(side, volume);
+    }
+
+    private boolean isIntact(Call call) throws HostException {
+        return side.record().isPresent() && guard.fault(call).isEmpty();
+    }
+
+    /** See {@code Mirror.checkBacking}. */
+    void check(boolean wipe, Call call) throws HostException {
+        if (isIntact(call)) {
+            return;
+        }
+        if (side.front.running()) {
+            throw new HostException(
+                    "volume " + side.name + " is in use on this appliance, so its backing storage cannot be replaced");
+        }
+        backing.check();
+        needNoOtherVolume();
+        if (!wipe) {
+            guard.needEmpty(call);
+        }
+    }
+
+    /** The storage daemon does not open a device exclusively, so the kernel cannot tell. */
+    private void needNoOtherVolume() throws HostException {
+        for (RecordFile other : RecordFile.all(mirror.records())) {
+            if (other.group.equals(side.group) && other.volume.equals(side.name)) {
+                continue;
+            }
+            Path used = mirror.backing(other.group, other.need().volume()).path();
+            try {
+                if (Files.exists(used) && Files.exists(backing.path()) && Files.isSameFile(used, backing.path())) {
+                    throw new HostException(
+                            backing.path() + " is the backing storage of volume " + other.group + "/" + other.volume);
+                }
+            } catch (IOException e) {
+                throw new HostException(
+                        "cannot compare " + backing.path() + " with " + used + ": " + e.getMessage(), e);
+            }
+        }
+    }
+
+    void wipe(Call call) throws HostException {
+        if (!isIntact(call)) {
+            check(true, call);
+            guard.wipe(call);
+        }
+    }
+
+    /** Keeps an intact replica. Otherwise starts an empty one. */
+    void create(Call call) throws HostException {
+        if (isIntact(call)) {
+            side.save(side.needRecord().of(volume));
+            return;
+        }
+        check(false, call);
+        side.coreDaemon.end(call);
+        side.save(MirrorRecord.fresh(side.group, volume));
+        guard.forget();
+        try {
+            backing.make();
+            guard.record(call);
+        } catch (HostException e) {
+            backing.remove();
+            side.forget();
+            throw e;
+        }
+    }
+
+    /** The recovered volume counts as having writes of its own, so that no peer overwrites it unasked. */
+    void recover(Call call) throws HostException {
+        checkRecoverable(call);
+        if (side.record().isEmpty()) {
+            guard.record(call);
+            side.save(MirrorRecord.fresh(side.group, volume).in(Sync.SOLO, RecordStamps.now()));
+        }
+    }
+
+    void checkRecoverable(Call call) throws HostException {
+        if (side.record().isPresent()) {
+            guard.verify(call);
+        } else {
+            backing.check();
+            needNoOtherVolume();
+            guard.needVolume(call);
+        }
+    }
+}

@@ -1,0 +1,400 @@
+package sfo.ops.volume.qemu;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import sfo.ops.api.Adapter;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.api.Lack;
+import sfo.ops.autoservice.Snapshots;
+import sfo.ops.exec.Exec;
+import sfo.ops.exec.Tools;
+import sfo.ops.volume.Backing;
+import sfo.ops.volume.Mirror;
+import sfo.ops.volume.MirroredAdapter;
+import sfo.ops.volume.SplitBrainCopy;
+import sfo.ops.volume.StorageNetwork;
+import sfo.ops.volume.fs.FileSystems;
+import sfo.ops.volume.fs.Zfs;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Target;
+import sfo.protocol.model.Volume;
+import sfo.protocol.plan.Resource;
+
+/**
+ * The built-in mirror, based on qemu-storage-daemon. It needs no root file system, and nothing of it runs inside the
+ * agent. Each volume has a core daemon (backing storage, export, mirror job, change tracking) and, on the primary, a
+ * {@link FrontEnd}.
+ */
+public final class QemuMirror implements Mirror, AutoCloseable {
+    static final Duration TICK = Duration.ofSeconds(1);
+    /** A Unix socket's path has 108 bytes with its end. */
+    private static final int LONGEST_SOCKET = 107;
+
+    private final String appliance;
+    private final Path data;
+    private final StorageNetwork network;
+    private final Exec exec;
+    private final Zfs zfs;
+    private final QemuVolumes sides;
+    private final FuseExport fuse;
+
+    /**
+     * Adopts what runs already, and watches it each second.
+     *
+     * @param appliance this appliance's name, for {@link Volume#backing()}
+     * @param data folder of durable records, and of backing files of volumes that name none
+     * @param run folder of sockets and pid files; the same after a restart of the agent
+     */
+    public QemuMirror(String appliance, Path data, Path run, StorageNetwork network, Exec exec) {
+        this(appliance, data, run, network, exec, new Zfs(exec, List.of()), TICK);
+    }
+
+    /** @param tick how often it looks at what tells nothing by itself */
+    QemuMirror(String appliance, Path data, Path run, StorageNetwork network, Exec exec, Zfs zfs, Duration tick) {
+        this.appliance = appliance;
+        this.data = data;
+        this.network = network;
+        this.exec = exec;
+        this.zfs = zfs;
+        this.fuse = new FuseExport(exec);
+        this.sides = new QemuVolumes(exec, data, run, network, tick);
+    }
+
+    /** Has a folder for each group, with a record of each volume. */
+    public Path records() {
+        return sides.records();
+    }
+
+    /** What keeps volumes from being devices of the kernel's NBD client; they are files by FUSE then. */
+    public static List<Lack> nbdLacks() {
+        return Tools.lacks(Map.of("modprobe", "kmod"), false, "nbd");
+    }
+
+    /** The file or device that is the volume while it is primary here. */
+    public Path disk(String group, String volume) {
+        return side(group, volume).front.disk();
+    }
+
+    /** Of the blocks of a volume; empty if it is none of these. */
+    public Optional<Snapshots> snapshots(String group, String volume) throws HostException {
+        QemuVolume side = side(group, volume);
+        return side.record()
+                .map(MirrorRecord::volume)
+                .map(it -> new SnapshotImages(exec, side, backing(group, it), keptFolder(group, it)));
+    }
+
+    @Override
+    public Adapter<Resource.PrimaryVolume> primary() {
+        return new PrimaryAdapter(this);
+    }
+
+    @Override
+    public Adapter<Resource.MirroredVolume> mirrored() {
+        return new MirroredAdapter(
+                this,
+                this::mirrorsTo,
+                () -> Tools.lacks(Map.of("qemu-storage-daemon", "qemu-system-common", "nft", "nftables"), true),
+                false);
+    }
+
+    private Optional<Target> mirrorsTo(String group, Volume volume, Call call) throws HostException {
+        QemuVolume side = side(group, volume.name());
+        side.lock.lock();
+        try {
+            side.examine(call);
+            return side.record()
+                    .filter(record -> record.role() == Role.PRIMARY && record.sync() == Sync.REPLICATING)
+                    .flatMap(MirrorRecord::target);
+        } finally {
+            side.lock.unlock();
+        }
+    }
+
+    @Override
+    public MirrorState state(String group, Volume volume, Call call) throws HostException {
+        QemuVolume side = side(group, volume.name());
+        side.lock.lock();
+        try {
+            String trouble = "";
+            try {
+                side.examine(call);
+            } catch (HostException e) {
+                trouble = String.valueOf(e.getMessage());
+            }
+            return withKept(withBacking(QemuStates.of(side, volume, trouble, call), side, volume, call), side, volume);
+        } finally {
+            side.lock.unlock();
+        }
+    }
+
+    /** A running primary keeps its state, and so does a record of unreplicated writes: peers must still learn of those. */
+    private MirrorState withBacking(MirrorState state, QemuVolume side, Volume volume, Call call) throws HostException {
+        Optional<String> fault =
+                side.record().flatMap(record -> guard(side, volume).fault(call));
+        if (fault.isEmpty()) {
+            return state;
+        }
+        return state.role() == Role.PRIMARY || state.sync() == Sync.SOLO
+                ? state.explainedToo(fault.get())
+                : side.needRecord().state(state.role(), Sync.FAILED, 0, fault.get());
+    }
+
+    private MirrorState withKept(MirrorState state, QemuVolume side, Volume volume) {
+        Optional<String> progress = Optional.ofNullable(side.kept()).flatMap(SplitBrainCopy::progress);
+        if (progress.isPresent()) {
+            return state.explained(progress.get());
+        }
+        String found;
+        try {
+            List<Path> kept = SplitBrainCopy.in(keptFolder(state.group(), volume), volume.name());
+            if (kept.isEmpty()) {
+                return state;
+            }
+            found = "split-brain copy saved in "
+                    + String.join(", ", kept.stream().map(Path::toString).toList());
+        } catch (HostException e) {
+            found = String.valueOf(e.getMessage());
+        }
+        return state.explainedToo(found);
+    }
+
+    @Override
+    public void create(String group, Volume volume, Call call) throws HostException {
+        with(group, volume.name(), side -> {
+            if (side.record().isEmpty() && volume.hasPool()) {
+                zfs.refuseTaken(volume.pool(group), "", call);
+            }
+            Optional<Lack> fuse = fuseLack(volume.hasPool());
+            if (fuse.isPresent()) {
+                throw new HostException("this appliance lacks " + fuse.get().what() + ": "
+                        + fuse.get().mend());
+            }
+            new Provisioning(this, side, volume).create(call);
+        });
+    }
+
+    @Override
+    public void checkBacking(String group, Volume volume, boolean wipe, Call call) throws HostException {
+        with(group, volume.name(), side -> new Provisioning(this, side, volume).check(wipe, call));
+    }
+
+    @Override
+    public void verifyBacking(String group, Volume volume, Call call) throws HostException {
+        with(group, volume.name(), side -> guard(side, volume).verify(call));
+    }
+
+    @Override
+    public void wipeBacking(String group, Volume volume, Call call) throws HostException {
+        with(group, volume.name(), side -> new Provisioning(this, side, volume).wipe(call));
+    }
+
+    @Override
+    public void checkRecoverable(String group, Volume volume, Call call) throws HostException {
+        with(group, volume.name(), side -> new Provisioning(this, side, volume).checkRecoverable(call));
+    }
+
+    @Override
+    public void recover(String group, Volume volume, Call call) throws HostException {
+        with(group, volume.name(), side -> new Provisioning(this, side, volume).recover(call));
+    }
+
+    @Override
+    public List<Reason> findings(String group, Volume volume, Call call) {
+        return fuseLack(true)
+                .filter(lack -> volume.hasPool())
+                .map(lack -> new Reason(
+                        "ADAPTER-LACKS", Reason.Weight.BLOCKS, appliance + " lacks " + lack.what(), lack.mend()))
+                .stream()
+                .toList();
+    }
+
+    /** A pool always needs QEMU's FUSE export. Other volumes need it unless the kernel's NBD client serves them. */
+    Optional<Lack> fuseLack(boolean pool) {
+        return fuse.lack()
+                .filter(lack -> pool || !network.kernelNbd() || !nbdLacks().isEmpty());
+    }
+
+    BackingGuard guard(QemuVolume side, Volume volume) {
+        return new BackingGuard(
+                exec,
+                side,
+                backing(side.group, volume),
+                records().resolve(side.group).resolve(side.name + ".identity"));
+    }
+
+    @Override
+    public void format(String group, Volume volume, Call call) throws HostException {
+        with(group, volume.name(), side -> {
+            if (side.needRecord().role() != Role.PRIMARY || !side.front.running()) {
+                throw new HostException("volume " + volume.name()
+                        + " is not primary on this appliance; only a primary volume can be formatted");
+            }
+            Path point = side.folder().resolve("format");
+            if (volume.fileSystem() == Volume.FileSystem.ZFS) {
+                zfs.format(side.front.disk(), volume.pool(group), point.resolve(volume.name()), call);
+            } else {
+                FileSystems.make(exec, side.front.disk(), volume.fileSystem(), point, call);
+            }
+            guard(side, volume).record(call);
+        });
+    }
+
+    @Override
+    public void destroy(String group, Volume volume, Call call) throws HostException {
+        with(group, volume.name(), side -> {
+            Optional<MirrorRecord> record = side.record();
+            if (record.isEmpty()) {
+                return;
+            }
+            if (record.get().role() == Role.PRIMARY && (side.coreDaemon.running() || side.front.running())) {
+                throw new HostException("volume " + volume.name() + " of group " + group
+                        + " is primary on this appliance; release it first (sfo group destroy " + group + ")");
+            }
+            BackingGuard guard = guard(side, volume);
+            boolean ours = guard.fault(call).isEmpty();
+            side.front.end(call);
+            side.coreDaemon.end(call);
+            instant().mend(side);
+            if (ours) {
+                backing(group, volume).remove();
+            }
+            side.forget();
+            guard.forget();
+            try {
+                side.clear();
+            } catch (IOException e) {
+                throw new HostException("cannot remove " + side.folder() + ": " + e.getMessage(), e);
+            }
+        });
+    }
+
+    @Override
+    public Target openTarget(String group, Volume volume, Claim claim, boolean equal, Call call) throws HostException {
+        Target[] made = new Target[1];
+        with(group, volume.name(), side -> made[0] = Secondary.open(this, side, volume, claim, equal, call));
+        return made[0];
+    }
+
+    @Override
+    public void targetBegins(String group, Volume volume, Claim claim, Target target, Call call) throws HostException {
+        instant().begin(side(group, volume.name()), call);
+        with(group, volume.name(), side -> Secondary.begins(side, claim, target, call));
+    }
+
+    @Override
+    public void targetSynced(String group, Volume volume, Claim claim, String link, Call call) throws HostException {
+        with(group, volume.name(), side -> {
+            Secondary.synced(side, claim, link, call);
+            guard(side, volume).record(call);
+        });
+    }
+
+    @Override
+    public void closeTarget(String group, Volume volume, boolean inOrder, Call call) throws HostException {
+        with(group, volume.name(), side -> Secondary.close(side, inOrder, call));
+    }
+
+    @Override
+    public void connect(
+            String group, Volume volume, Claim claim, Target target, boolean equal, OtherSide other, Call call)
+            throws HostException {
+        with(group, volume.name(), side -> Primary.connect(this, side, volume, claim, target, equal, other, call));
+    }
+
+    @Override
+    public void serves(String group, Volume volume, Call call) throws HostException {
+        with(group, volume.name(), side -> side.save(side.needRecord().served()));
+    }
+
+    @Override
+    public void disconnect(String group, Volume volume, Call call) throws HostException {
+        with(group, volume.name(), side -> Primary.disconnect(side, call));
+    }
+
+    @Override
+    public void distrust(String group, Volume volume, Call call) throws HostException {
+        with(group, volume.name(), side -> {
+            if (side.needRecord().role() == Role.PRIMARY && side.coreDaemon.running()) {
+                Primary.stopWaiting(side, call);
+                for (String bitmap : side.core.bitmaps(call).keySet()) {
+                    side.core.dropBitmap(bitmap, call);
+                }
+            }
+        });
+    }
+
+    @Override
+    public List<Long> sums(String group, Volume volume, long first, int count, Call call) throws HostException {
+        return backing(group, volume).sums(first, count, call);
+    }
+
+    @Override
+    public void watch(BiConsumer<String, String> listener) {
+        sides.watch(listener);
+    }
+
+    /** Lets go of everything; the daemons go on. */
+    @Override
+    public void close() {
+        sides.close();
+    }
+
+    /** Works on one volume alone. */
+    void with(String group, String volume, QemuVolumes.Work work) throws HostException {
+        sides.with(group, volume, work);
+    }
+
+    QemuVolume side(String group, String volume) {
+        return sides.of(group, volume);
+    }
+
+    GroupConsistency instant() {
+        return sides.instant();
+    }
+
+    /** Starts the core daemon, if it does not run. */
+    void startCore(QemuVolume side, Volume volume, Call call) throws HostException {
+        if (side.folder().resolve("front.qmp").toString().length() > LONGEST_SOCKET) {
+            throw new HostException(
+                    "the path of " + side.folder() + " is too long to contain a Unix socket; expected at most "
+                            + (LONGEST_SOCKET - 10) + " characters: choose a shorter run directory");
+        }
+        side.coreDaemon.start(CoreDaemon.arguments(backing(side.group, volume)), call);
+    }
+
+    String address() {
+        return network.address();
+    }
+
+    Exec exec() {
+        return exec;
+    }
+
+    Backing backing(String group, Volume volume) {
+        String given = volume.backing().getOrDefault(appliance, "");
+        Path path = given.isEmpty() ? images(group).resolve(volume.name() + ".img") : Path.of(given);
+        return new Backing(path, volume);
+    }
+
+    private Path images(String group) {
+        return data.resolve("volumes").resolve(group);
+    }
+
+    /** Where copies of a volume are kept: beside its file, where they may be clones. */
+    Path keptFolder(String group, Volume volume) {
+        Backing backing = backing(group, volume);
+        Path folder = backing.path().toAbsolutePath().getParent();
+        return backing.isDevice() || folder == null ? images(group) : folder;
+    }
+}

@@ -1,0 +1,450 @@
+package sfo.ops.volume.qemu;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.exec.Native;
+import sfo.ops.volume.SplitBrainCopy;
+import sfo.ops.volume.StorageNetwork;
+import sfo.ops.volume.fs.Mounts;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordFile;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Target;
+import sfo.protocol.model.Volume;
+
+/**
+ * One volume of the built-in mirror on this appliance: its record, its daemons, and the updates to the record that
+ * follow from the daemons' actual state. Call everything except {@link #lock} itself with {@link #lock} held.
+ */
+final class QemuVolume {
+    /** A primary that was promised a target of equal content has this long to connect before the link counts as lost. */
+    private static final Duration FIRST_LINK = Duration.ofSeconds(10);
+    /** Of so many looks at a mirror that is well one asks everything. */
+    private static final int LOOKS_A_QUESTION = 5;
+
+    /** A peer that vanishes silently stalls writes no longer than this, also when no agent runs. */
+    static final Duration SILENCE = Duration.ofSeconds(4);
+    /** A replica takes its primary for lost before that one goes on alone: a host that was frozen finds an open connection. */
+    private static final Duration LOST = Duration.ofSeconds(3);
+
+    final ReentrantLock lock = new ReentrantLock();
+    final String group;
+    final String name;
+    final StorageDaemon coreDaemon;
+    final FrontEnd front;
+    final FileSystemFreeze frozen;
+    final CoreDaemon core;
+    final MirrorJobs jobs;
+    final StallWatch stalls = new StallWatch();
+    /** The bitmap of a primary whose mirror ended in order: empty for as long as both sides stay equal. */
+    static final String ORDERLY = "since-orderly-end";
+
+    private final RecordFile file;
+    private final Path folder;
+    private final QemuVolumes sides;
+    private @Nullable Resync resync;
+    private @Nullable SplitBrainCopy kept;
+    private boolean linked;
+    private boolean connected;
+    private @Nullable Link link;
+    /** Whether the core daemon had something to say that no look has answered yet. */
+    private volatile boolean told = true;
+
+    private int looks;
+    private volatile String detail = "";
+    private String broke = "";
+
+    /**
+     * @param records folder of the durable records of the group
+     * @param folder of sockets and pid files
+     */
+    QemuVolume(
+            Exec exec,
+            StorageNetwork network,
+            String group,
+            String name,
+            Path records,
+            Path folder,
+            QemuVolumes sides) {
+        this.group = group;
+        this.name = name;
+        this.folder = folder;
+        this.sides = sides;
+        this.file = new RecordFile(group, name, records);
+        this.coreDaemon = new StorageDaemon(exec, folder, "core", e -> {
+            if (isNews(e)) {
+                told = true;
+                sides.look(this);
+            }
+        });
+        this.front = new FrontEnd(exec, folder, network.kernelNbd(), e -> {
+            if (e.isMissingNode()) {
+                sides.look(this);
+            }
+        });
+        this.frozen = new FileSystemFreeze(exec, front);
+        this.core = new CoreDaemon(coreDaemon, new DaemonKeys(network.keys(), folder));
+        this.jobs = new MirrorJobs(coreDaemon, network.resyncLimit());
+    }
+
+    /** The mirror's connection: a socket of the core daemon. */
+    private record Link(long pid, Native.Tcp tcp) {
+        String socket() {
+            try {
+                return Files.readSymbolicLink(Path.of("/proc/" + pid + "/fd/" + tcp.fd()))
+                        .toString();
+            } catch (IOException closedMeanwhile) {
+                return "";
+            }
+        }
+    }
+
+    private static boolean isNews(JsonNode event) {
+        return event.isMissingNode() || event.path("event").asText().startsWith("BLOCK_JOB_");
+    }
+
+    Path folder() {
+        return folder;
+    }
+
+    Optional<MirrorRecord> record() throws HostException {
+        return file.record();
+    }
+
+    MirrorRecord needRecord() throws HostException {
+        return file.need();
+    }
+
+    /** Durable when this returns; only then may what it says be brought about. */
+    void save(MirrorRecord next) throws HostException {
+        MirrorRecord last = record().orElse(null);
+        file.save(next);
+        if (!next.session().equals(last == null ? "" : last.session())) {
+            linked = false;
+        }
+        if (last == null || last.sync() != next.sync() || last.role() != next.role()) {
+            sides.tell(this);
+        }
+    }
+
+    void forget() throws HostException {
+        file.forget();
+    }
+
+    /**
+     * As {@link #examine}, at less cost for a mirror that is well: its daemon tells what becomes of its jobs, and of its
+     * own end, and the connection is where it was. All that is asked now and then.
+     */
+    void look(Call call) throws HostException {
+        boolean well = record().filter(now -> now.sync() == Sync.REPLICATING).isPresent();
+        if (well && !told && coreDaemon.isMonitored() && ++looks % LOOKS_A_QUESTION != 0 && stillConnected()) {
+            return;
+        }
+        told = false;
+        try {
+            examine(call);
+        } catch (HostException | RuntimeException e) {
+            told = true;
+            throw e;
+        }
+    }
+
+    /** By the connection that was found last; the daemon is taken to live. */
+    private boolean stillConnected() throws HostException {
+        if (link == null) {
+            return false;
+        }
+        try {
+            Optional<Native.Tcp> tcp =
+                    Native.boundSilence(link.pid(), link.tcp().fd(), SILENCE);
+            boolean sending = tcp.filter(socket -> socket.sinceSent().compareTo(SILENCE) < 0)
+                    .isPresent();
+            if (needRecord().role() == Role.PRIMARY && (sending || stalls.isWaiting())) {
+                return false; // Only a full examination detects a stall.
+            }
+            Optional<Duration> silence = tcp.flatMap(Native.Tcp::silence);
+            if (silence.isPresent()) {
+                alive(Instant.now().minus(silence.get()));
+            }
+            return hears(silence);
+        } catch (IOException e) {
+            return false; // examined, it says why
+        }
+    }
+
+    private static boolean hears(Optional<Duration> silence) {
+        return silence.filter(s -> s.compareTo(LOST) < 0).isPresent();
+    }
+
+    /** Brings the record up to what the daemons and their connections say now. */
+    void examine(Call call) throws HostException {
+        MirrorRecord now = record().orElse(null);
+        if (now == null) {
+            return;
+        }
+        Optional<Duration> silence = silence();
+        connected = silence.isPresent();
+        if (silence.isPresent()) {
+            alive(Instant.now().minus(silence.get()));
+        }
+        if (now.role() == Role.SECONDARY) {
+            examineSecondary(now, hears(silence), call);
+        } else if (now.role() == Role.PRIMARY && coreDaemon.running()) {
+            boolean blocked = handleStall(now, call);
+            examinePrimary(now, silence.isPresent() && !blocked, call);
+        }
+    }
+
+    /**
+     * Cuts the link to a stalled replica. It then times out like any other broken link, so the replica records the loss
+     * before a write is acknowledged without it.
+     *
+     * @return whether writes go on waiting instead, by the policy BLOCK
+     */
+    private boolean handleStall(MirrorRecord now, Call call) throws HostException {
+        if (link == null || now.target().isEmpty()) {
+            return false;
+        }
+        boolean waiting =
+                link.tcp().unanswered() || (!now.volume().mirrorsAsynchronously() && jobs.hasPendingWrites(call));
+        if (!stalls.sample(link.socket(), link.tcp().transferred(), waiting, System.nanoTime())) {
+            return false;
+        }
+        if (now.volume().onLinkLoss() == Volume.LinkLoss.BLOCK
+                && (now.sync() == Sync.REPLICATING || now.sync() == Sync.BLOCKED)) {
+            return true;
+        }
+        sides.instant().cut(this, now.target().get());
+        return false;
+    }
+
+    private void examineSecondary(MirrorRecord now, boolean connected, Call call) throws HostException {
+        boolean block = now.volume().onLinkLoss() == Volume.LinkLoss.BLOCK;
+        if (connected && now.sync() == Sync.LOST && block && !now.session().isEmpty()) {
+            save(now.in(Sync.REPLICATING, Instant.now())); // it came back by itself, and acknowledged nothing alone
+        } else if (!connected && now.sync() == Sync.REPLICATING && !mayStillCome(now)) {
+            save(now.was(Role.SECONDARY, Sync.LOST, lastAlive(now), now.boot()));
+            if (!block) {
+                Secondary.stopExport(this, call); // a new link needs a new export: nothing may arrive by the old one
+            }
+        }
+    }
+
+    private boolean mayStillCome(MirrorRecord now) {
+        return !linked
+                && coreDaemon.running()
+                && now.ofThisBoot()
+                && Instant.now().isBefore(now.since().plus(FIRST_LINK));
+    }
+
+    private void examinePrimary(MirrorRecord now, boolean connected, Call call) throws HostException {
+        if (resyncing()) {
+            if (connected) {
+                return;
+            }
+            stopResync(call); // it might wait for the link for days
+        }
+        MirrorJobs.Mirroring job = jobs.mirror(call);
+        boolean mirrors = now.sync() == Sync.REPLICATING || now.sync() == Sync.BLOCKED;
+        boolean block = now.volume().onLinkLoss() == Volume.LinkLoss.BLOCK;
+        if (now.sync() == Sync.SYNCING) {
+            jobs.pace(job, call);
+        }
+        // the job itself notices a lost link only when it has something to write, and then waits for it
+        boolean ended = job == MirrorJobs.Mirroring.NONE
+                || (!connected && !block)
+                || (job == MirrorJobs.Mirroring.READY && now.sync() == Sync.SYNCING && lacks(now, call));
+        if (ended && (mirrors || now.sync() == Sync.SYNCING)) {
+            // where the others can't be cut off, clients wait for as long as QEMU lets them: so a failover can tell by
+            // the
+            // times that replicas are not of one instant
+            boolean waits = Instant.now().isBefore(lastAlive(now).plusSeconds(GroupConsistency.HOLD_SECONDS));
+            if (mirrors && !goesAlone() && job != MirrorJobs.Mirroring.NONE && waits) {
+                return;
+            }
+            // before anything else: from here on this side has writes that the other one lacks
+            save(now.in(Sync.SOLO, mirrors ? lastAlive(now) : now.since()));
+            jobs.endJobs(call).ifPresent(why -> broke = why);
+            core.dropRemote(call);
+        } else if (job == MirrorJobs.Mirroring.READY && block && !connected) {
+            save(now.in(Sync.BLOCKED, lastAlive(now)));
+        } else if (job == MirrorJobs.Mirroring.READY && (mirrors || now.sync() == Sync.SYNCING)) {
+            save(now.in(Sync.REPLICATING, Instant.now()));
+        }
+    }
+
+    /** From when this returns true, clients are told of writes that its replica lacks. */
+    boolean goesAlone() {
+        return sides.instant().end(this);
+    }
+
+    /** Where every write of clients goes too, if this side could go on without that. For any thread. */
+    Optional<Target> replicatesTo() {
+        try {
+            return record().filter(now -> now.role() == Role.PRIMARY
+                            && now.sync() == Sync.REPLICATING
+                            && now.volume().onLinkLoss() == Volume.LinkLoss.SOLO
+                            && coreDaemon.running())
+                    .flatMap(MirrorRecord::target);
+        } catch (HostException unreadable) {
+            return Optional.empty(); // examined, it says why
+        }
+    }
+
+    /** Whether a resync, whose agent died before it could tell, left something uncopied that another session's bitmap remembers. */
+    private boolean lacks(MirrorRecord now, Call call) throws HostException {
+        return core.bitmaps(call).entrySet().stream()
+                .anyMatch(bitmap -> bitmap.getValue() > 0 && !bitmap.getKey().equals(bitmap(now.session())));
+    }
+
+    /** How long the mirror's connection has been silent, while it is established; bounds its silence as well. */
+    private Optional<Duration> silence() throws HostException {
+        link = null;
+        OptionalLong pid = coreDaemon.pid();
+        if (pid.isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            Duration least = null;
+            for (Native.Tcp socket : Native.boundSilence(pid.getAsLong(), SILENCE)) {
+                Duration silence = socket.silence().orElse(null);
+                if (silence != null && (least == null || silence.compareTo(least) < 0)) {
+                    least = silence;
+                    link = new Link(pid.getAsLong(), socket);
+                }
+            }
+            return Optional.ofNullable(least);
+        } catch (IOException e) {
+            if (coreDaemon.running()) {
+                throw new HostException(
+                        "cannot inspect the connections of process " + pid.getAsLong() + ": " + e.getMessage(), e);
+            }
+            return Optional.empty();
+        }
+    }
+
+    /** Whether the last look found the link alive. */
+    boolean connected() {
+        return connected;
+    }
+
+    void alive(Instant when) throws HostException {
+        linked = true;
+        file.alive(when);
+    }
+
+    /** When the link was last known to live: since then, the sides may differ. */
+    Instant lastAlive(MirrorRecord now) {
+        return file.lastAlive(now);
+    }
+
+    /** What a primary's content is once its daemons ended: as good as its replica's, unless it was alone. */
+    MirrorRecord ended(MirrorRecord primary) {
+        boolean alone = primary.sync() == Sync.SOLO || primary.sync() == Sync.SYNCING;
+        return alone
+                ? primary.was(Role.IDLE, Sync.SOLO, primary.since(), primary.boot())
+                : primary.was(Role.IDLE, Sync.LOST, lastAlive(primary), primary.boot());
+    }
+
+    void resync(@Nullable Resync next) {
+        resync = next;
+    }
+
+    /** Ends a resync that is under way; the secondary stays inconsistent. */
+    void stopResync(Call call) throws HostException {
+        Resync current = resync;
+        if (current != null) {
+            current.stop(call);
+            resync = null;
+        }
+    }
+
+    boolean resyncing() {
+        return resync != null && resync.underWay();
+    }
+
+    /** The copy that is being made of what it has alone. */
+    @Nullable
+    SplitBrainCopy kept() {
+        return kept;
+    }
+
+    void kept(@Nullable SplitBrainCopy next) {
+        if (kept != null) {
+            kept.stop();
+        }
+        kept = next;
+    }
+
+    /** What last went wrong with it, or what is being done about that, for people. */
+    String detail() {
+        String progress = resync == null ? "" : resync.progress();
+        if (detail.isEmpty() && progress.isEmpty() && stalls.stalledRecently(System.nanoTime())) {
+            return "the replica recently stopped completing writes; check its disk and the path MTU";
+        }
+        return !detail.isEmpty() ? detail : !progress.isEmpty() ? progress : broke;
+    }
+
+    void detail(String text) {
+        detail = text;
+    }
+
+    /** Bytes that the other side may lack; 0 if that is not known. */
+    long behind(Call call) throws HostException {
+        Map<String, Long> bitmaps = core.bitmaps(call);
+        Long orderly = bitmaps.get(ORDERLY);
+        return orderly != null
+                ? orderly
+                : bitmaps.values().stream().mapToLong(Long::longValue).max().orElse(0);
+    }
+
+    /** Ends the front. @throws HostException that says where it is mounted, if it is */
+    void takeDown(Call call) throws HostException {
+        List<Mounts.Mount> mounts = Mounts.of(front.disk());
+        if (!mounts.isEmpty()) {
+            throw new HostException(
+                    "volume " + name + " is still mounted at " + mounts.get(0).point() + "; unmount it first: umount "
+                            + mounts.get(0).point());
+        }
+        front.end(call);
+    }
+
+    /** Removes sockets, logs and pid files. */
+    void clear() throws IOException {
+        if (Files.isDirectory(folder)) {
+            try (DirectoryStream<Path> files = Files.newDirectoryStream(folder)) {
+                for (Path file : files) {
+                    Files.delete(file);
+                }
+            }
+            Files.delete(folder);
+        }
+    }
+
+    /** What was written since {@code session} began, as the core daemon remembers it. */
+    static String bitmap(String session) {
+        return "since-" + session;
+    }
+
+    /** Lets go of the daemons' monitors; they go on. */
+    void release() {
+        kept(null);
+        coreDaemon.disconnect();
+        front.daemon.disconnect();
+    }
+}

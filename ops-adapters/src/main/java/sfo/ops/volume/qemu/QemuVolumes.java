@@ -1,0 +1,166 @@
+package sfo.ops.volume.qemu;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.StorageNetwork;
+import sfo.ops.volume.state.RecordFile;
+
+/**
+ * All volumes of the built-in mirror on this appliance. Each is probed periodically, and whenever one of its daemons
+ * reports an event.
+ */
+final class QemuVolumes implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(QemuVolumes.class);
+    private static final Duration LOOK = Duration.ofSeconds(3);
+
+    private final Exec exec;
+    private final Path data;
+    private final Path run;
+    private final StorageNetwork network;
+    private final GroupConsistency instant;
+    private final Map<String, QemuVolume> sides = new ConcurrentHashMap<>();
+    private final List<BiConsumer<String, String>> listeners = new CopyOnWriteArrayList<>();
+    private final ScheduledThreadPoolExecutor watcher;
+    private final ScheduledFuture<?> ticking;
+
+    /**
+     * Adopts those that are recorded, with what runs of them.
+     *
+     * @param data folder of durable records
+     * @param run folder of sockets and pid files
+     * @param tick how often each is looked at
+     */
+    QemuVolumes(Exec exec, Path data, Path run, StorageNetwork network, Duration tick) {
+        this.exec = exec;
+        this.data = data.resolve("mirror");
+        this.run = run.resolve("mirror");
+        this.network = network;
+        this.instant = new GroupConsistency(this, exec);
+        this.watcher = new ScheduledThreadPoolExecutor(1, work -> {
+            Thread thread = new Thread(work, "mirror-watch");
+            thread.setDaemon(true);
+            return thread;
+        });
+        adopt();
+        ticking = watcher.scheduleWithFixedDelay(this::tick, 0, tick.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /** Has a folder for each group, with a record of each volume. */
+    Path records() {
+        return data;
+    }
+
+    private void adopt() {
+        try {
+            RecordFile.all(data).forEach(file -> of(file.group, file.volume));
+        } catch (HostException e) {
+            LOG.warn("Cannot monitor the mirrors of this appliance: {}", e.getMessage());
+        }
+    }
+
+    QemuVolume of(String group, String volume) {
+        return sides.computeIfAbsent(group + "/" + volume, key -> {
+            Path folder = run.resolve(group + "." + volume);
+            return new QemuVolume(exec, network, group, volume, data.resolve(group), folder, this);
+        });
+    }
+
+    /** The other volumes of its group. */
+    Stream<QemuVolume> others(QemuVolume side) {
+        return sides.values().stream().filter(other -> other != side && other.group.equals(side.group));
+    }
+
+    /** What keeps the replicas of a group together. */
+    GroupConsistency instant() {
+        return instant;
+    }
+
+    interface Work {
+        void on(QemuVolume side) throws HostException;
+    }
+
+    /** Works on one volume alone. */
+    void with(String group, String volume, Work work) throws HostException {
+        QemuVolume side = of(group, volume);
+        side.lock.lock();
+        try {
+            work.on(side);
+        } finally {
+            side.lock.unlock();
+        }
+    }
+
+    /** {@code listener} is told group and volume of each side whose record changes. */
+    void watch(BiConsumer<String, String> listener) {
+        listeners.add(listener);
+    }
+
+    private void tick() {
+        sides.values().forEach(this::examine);
+    }
+
+    /** Looks at it soon: a daemon had something to say. */
+    void look(QemuVolume side) {
+        try {
+            watcher.execute(() -> examine(side));
+        } catch (RejectedExecutionException closed) {
+            LOG.debug("{}/{} changed after monitoring stopped", side.group, side.name);
+        }
+    }
+
+    private void examine(QemuVolume side) {
+        try {
+            if (!side.lock.tryLock(100, TimeUnit.MILLISECONDS)) {
+                return; // something is being done to it, and will leave it as it should be
+            }
+            try {
+                side.look(Call.within(LOOK));
+                side.detail("");
+            } finally {
+                side.lock.unlock();
+            }
+        } catch (HostException | RuntimeException e) {
+            side.detail(String.valueOf(e.getMessage()));
+            LOG.debug("Cannot inspect {}/{}: {}", side.group, side.name, e.getMessage());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Its record changed. */
+    void tell(QemuVolume side) {
+        for (BiConsumer<String, String> listener : listeners) {
+            listener.accept(side.group, side.name);
+        }
+    }
+
+    /** Lets go of everything; the daemons go on. */
+    @Override
+    public void close() {
+        ticking.cancel(false);
+        watcher.shutdown(); // not by interrupt: a record that is being written is written
+        try {
+            if (!watcher.awaitTermination(LOOK.toSeconds() + 1, TimeUnit.SECONDS)) {
+                LOG.warn("Mirror monitoring did not stop; a storage daemon may be hung");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        sides.values().forEach(QemuVolume::release);
+    }
+}

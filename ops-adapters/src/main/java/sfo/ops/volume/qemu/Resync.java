@@ -1,0 +1,216 @@
+package sfo.ops.volume.qemu;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+
+/**
+ * Sends the replica only the data written since its session was interrupted, while clients keep writing. The file
+ * system is frozen briefly for the last part. The bitmap, not the freeze, verifies that no write was missed; if that
+ * cannot be verified, the whole volume is copied.
+ */
+final class Resync {
+    private static final Logger LOG = LoggerFactory.getLogger(Resync.class);
+    /** The bitmap of what a comparison found, and of what was written since it began. */
+    static final String DIFFERENT = "different";
+
+    /** Large disks take days. */
+    private static final Duration LIMIT = Duration.ofDays(30);
+
+    /** Where nothing can be frozen, as a pool, a write may come between the last copy and the mirror. */
+    private static final int LAST_ROUNDS = 10;
+
+    private final Exec exec;
+    private final QemuVolume side;
+    private final MirrorRecord begun;
+    private final String bitmap;
+    private final Optional<Differences> differences;
+    private final Thread thread;
+    private volatile boolean stopped;
+    private volatile String progress = "";
+
+    /**
+     * The record {@code begun} is as it was when this began; the {@code bitmap} tells what to send, and the
+     * {@code differences}, where they are to be found first.
+     */
+    Resync(Exec exec, QemuVolume side, MirrorRecord begun, String bitmap, Optional<Differences> differences) {
+        this.exec = exec;
+        this.side = side;
+        this.begun = begun;
+        this.bitmap = bitmap;
+        this.differences = differences;
+        this.thread = new Thread(this::run, "resync " + side.group + "/" + side.name);
+        thread.setDaemon(true);
+    }
+
+    void start() {
+        thread.start();
+    }
+
+    boolean underWay() {
+        return thread.isAlive();
+    }
+
+    /** Of what is seen in no bitmap, for people; else empty. */
+    String progress() {
+        return progress;
+    }
+
+    void stop(Call call) throws HostException {
+        stopped = true;
+        while (thread.isAlive() && thread != Thread.currentThread()) {
+            side.jobs.endJobs(call);
+            call.check("stopping the resync of " + side.name);
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
+        }
+    }
+
+    private void run() {
+        Call call = Call.within(LIMIT);
+        try {
+            boolean equal = copy(call);
+            locked(() -> {
+                if (equal) {
+                    side.core.dropBitmap(bitmap, call);
+                    side.save(side.needRecord().as(Role.PRIMARY, Sync.REPLICATING, Instant.now()));
+                } else {
+                    side.jobs.endJobs(call);
+                    side.core.dropBitmap(bitmap, call); // all is copied: it proves nothing any more
+                    side.jobs.startMirror(true, begun.volume().mode(), call);
+                }
+            });
+        } catch (HostException e) {
+            fail(e);
+        }
+    }
+
+    private boolean copy(Call call) throws HostException {
+        if (differences.isPresent() && !compare(differences.get(), call)) {
+            return false;
+        }
+        catchUp(call);
+        for (int round = 0; round < 2 && !stopped; round++) {
+            side.jobs.copyDirty(bitmap, false, call);
+        }
+        if (stopped) {
+            return false; // and nobody would end what begins now
+        }
+        return side.frozen.during(call, () -> {
+            for (int round = 0; round < LAST_ROUNDS && !stopped; round++) {
+                side.jobs.endJobs(call);
+                side.jobs.copyDirty(bitmap, false, call);
+                side.jobs.startMirror(false, begun.volume().mode(), call);
+                while (side.jobs.mirror(call) == MirrorJobs.Mirroring.COPYING && !stopped) {
+                    call.check("starting the mirror of " + side.name);
+                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
+                }
+                if (side.jobs.mirror(call) != MirrorJobs.Mirroring.READY) {
+                    throw new HostException("the mirror failed immediately after starting");
+                }
+                if (left(call) == 0) {
+                    return true;
+                }
+            }
+            return false;
+        });
+    }
+
+    /** @return false if they cannot be compared */
+    private boolean compare(Differences differences, Call call) {
+        long all = begun.volume().bytes();
+        long[] found = {0};
+        progress = "comparing with the replica: 0 %";
+        try {
+            differences.find(
+                    () -> stopped,
+                    (at, differ) -> {
+                        progress = "comparing with the replica: " + at * 100 / all + " %";
+                        if (!differ.isEmpty()) {
+                            side.core.mark(bitmap, differ, all, side.front.socket(), exec, call);
+                        }
+                        found[0] += differ.stream()
+                                .mapToLong(Differences.Range::bytes)
+                                .sum();
+                    },
+                    call);
+            LOG.info("{}/{}: {} of {} MiB differ", side.group, side.name, found[0] >> 20, all >> 20);
+            return true;
+        } catch (HostException e) {
+            if (!stopped) {
+                LOG.warn("Falling back to a full resync of {}/{}: {}", side.group, side.name, e.getMessage());
+            }
+            return false;
+        } finally {
+            progress = "";
+        }
+    }
+
+    /**
+     * Within the limit, in rounds that each copy what was written during the last one; until little is left, or clients
+     * write more than the limit lets through, and nothing but speed can end it.
+     */
+    private void catchUp(Call call) throws HostException {
+        long before = Long.MAX_VALUE;
+        long left = left(call);
+        while (side.jobs.holdsBack(left) && left < before && !stopped) {
+            side.jobs.copyDirty(bitmap, true, call);
+            before = left;
+            left = left(call);
+        }
+    }
+
+    /** Bytes; as if there were some if the bitmap is gone. */
+    private long left(Call call) throws HostException {
+        return side.core.bitmaps(call).getOrDefault(bitmap, 1L);
+    }
+
+    private void fail(HostException why) {
+        LOG.warn("Resync of {}/{} failed: {}", side.group, side.name, why.getMessage());
+        Call call = Call.within(Duration.ofSeconds(10));
+        try {
+            locked(() -> {
+                side.detail(String.valueOf(why.getMessage()));
+                side.save(side.needRecord().in(Sync.SOLO, begun.since()));
+                side.jobs.endJobs(call);
+                side.core.dropRemote(call);
+                // the secondary keeps its base, and this side the bitmap since then: the next try sends only that, or
+                // compares anew
+                side.core.dropBitmap(QemuVolume.bitmap(begun.session()), call);
+            });
+        } catch (HostException e) {
+            LOG.warn("Cannot clean up after the failed resync of {}/{}: {}", side.group, side.name, e.getMessage());
+        }
+    }
+
+    private interface Work {
+        void run() throws HostException;
+    }
+
+    /** Whoever stops this holds the lock and waits: then the work is his. */
+    private void locked(Work work) throws HostException {
+        try {
+            while (!stopped) {
+                if (side.lock.tryLock(20, TimeUnit.MILLISECONDS)) {
+                    try {
+                        work.run();
+                    } finally {
+                        side.lock.unlock();
+                    }
+                    return;
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,249 @@
+package sfo.ops.volume.qemu;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Native;
+import sfo.ops.volume.SplitBrainCopy;
+import sfo.ops.volume.state.Claims;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordStamps;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Target;
+import sfo.protocol.model.Volume;
+
+/** The mirror operations on the replica. Call with the {@link QemuVolume} locked. */
+final class Secondary {
+    private static final Logger LOG = LoggerFactory.getLogger(Secondary.class);
+    /** In the name of an export: there is nothing on its disk yet. */
+    private static final String NO_BASE = "-";
+    /** In the place of a session: there is some of the volume, and nothing certain says which. */
+    private static final String SOME = "?";
+
+    /** Within which its daemon closes an export, or never will. */
+    private static final Duration STOP = Duration.ofSeconds(1);
+
+    private Secondary() {}
+
+    static Target open(QemuMirror mirror, QemuVolume side, Volume volume, Claim claim, boolean equal, Call call)
+            throws HostException {
+        MirrorRecord before = side.needRecord();
+        if (before.role() == Role.PRIMARY && (side.coreDaemon.running() || side.front.running())) {
+            throw new HostException("volume " + volume.name() + " is primary on this appliance under claim "
+                    + before.claim().tag() + " and cannot accept writes from another primary; release it first");
+        }
+        Claims.refuseStale(before, claim);
+        mirror.guard(side, volume).verify(call);
+        side.examine(call);
+        before = side.needRecord();
+        if (!equal && takes(side, before, claim)) {
+            // a request that was asked before its primary connected: a replica in use is not begun anew
+            String export = export(side, claim, before.session(), before.base());
+            return new Target(volume.name(), mirror.address(), volume.port(), export);
+        }
+        if (!equal && offers(side, before, claim, call)) {
+            // asked again while its primary is on the way: an export that is closed under it may hang the daemon
+            return before.target().orElseThrow();
+        }
+        if (!equal && hasWritesOfItsOwn(before)) {
+            keep(mirror, side, before.of(volume), call);
+        }
+        boolean waits = !equal && mayWait(before, volume, claim);
+        String session = waits ? before.session() : RecordStamps.newSession();
+        String base = waits ? before.base() : base(before);
+        Target target = new Target(volume.name(), mirror.address(), volume.port(), export(side, claim, session, base));
+        MirrorRecord next = before.of(volume).under(claim).after(Optional.empty());
+        if (equal) {
+            next = next.linked(session, base, Optional.empty())
+                    .as(Role.SECONDARY, Sync.REPLICATING, RecordStamps.now());
+        } else if (!waits) {
+            // the session begins when its primary does: until then this is what it was
+            next = offered(side, next).linked("", base, Optional.of(target));
+        }
+        side.save(next);
+        stopExport(side, call);
+        mirror.startCore(side, volume, call);
+        boolean writeThrough = volume.mode() == Volume.Mode.SYNCHRONOUS;
+        side.core.exportTcp(target.host(), target.port(), target.export(), writeThrough, call);
+        boundSilence(side);
+        return target;
+    }
+
+    private static boolean offers(QemuVolume side, MirrorRecord record, Claim claim, Call call) throws HostException {
+        return record.role() == Role.SECONDARY
+                && record.claim().equals(claim)
+                && record.target().isPresent()
+                && side.coreDaemon.running()
+                && side.core.servesPrimary(call);
+    }
+
+    /**
+     * Nobody writes to it any more. QEMU hangs for ever if the connection of a primary breaks off as it says hello, and the
+     * export is closed then: such a daemon is killed. A replica's holds nothing that is not in its file.
+     */
+    static void stopExport(QemuVolume side, Call call) throws HostException {
+        if (side.coreDaemon.running()) {
+            try {
+                side.core.stopExport(Call.within(STOP));
+            } catch (HostException hangs) {
+                LOG.warn("Killing the storage daemon of {}/{}: {}", side.group, side.name, hangs.getMessage());
+                side.coreDaemon.kill(call);
+            }
+        }
+    }
+
+    /** An asynchronous primary is always ahead of its replica, unless its mirror ended in order. */
+    private static boolean hasWritesOfItsOwn(MirrorRecord record) {
+        boolean ahead = record.volume().mirrorsAsynchronously()
+                && (record.role() == Role.PRIMARY || record.sync() == Sync.LOST);
+        return record.role() != Role.SECONDARY
+                && (ahead || record.sync() == Sync.SOLO || record.sync() == Sync.SYNCING);
+    }
+
+    /** Returns when the other primary may overwrite it. */
+    private static void keep(QemuMirror mirror, QemuVolume side, MirrorRecord before, Call call) throws HostException {
+        SplitBrainCopy kept = side.kept();
+        if (kept == null || kept.failed() || !kept.isOf(before)) {
+            Path folder = mirror.keptFolder(side.group, before.volume());
+            side.kept(null);
+            kept = SplitBrainCopy.begin(
+                    mirror.exec(), mirror.backing(side.group, before.volume()), folder, before, call);
+            side.kept(kept);
+        }
+        kept.need(call);
+        side.kept(null);
+    }
+
+    private static MirrorRecord offered(QemuVolume side, MirrorRecord before) {
+        MirrorRecord is = before.role() == Role.PRIMARY ? side.ended(before) : before;
+        boolean whole = is.sync() == Sync.REPLICATING || is.sync() == Sync.CLEAN;
+        return is.was(Role.SECONDARY, whole ? Sync.LOST : is.sync(), is.since(), is.boot());
+    }
+
+    /** From here on it is neither what it was nor what its primary has. */
+    static void begins(QemuVolume side, Claim claim, Target target, Call call) throws HostException {
+        side.examine(call);
+        MirrorRecord record = side.needRecord();
+        boolean offered = record.claim().equals(claim) && record.target().equals(Optional.of(target));
+        if (record.role() != Role.SECONDARY || !offered || !side.connected()) {
+            throw new HostException("volume " + side.name + " is " + record.role() + " under claim "
+                    + record.claim().tag() + (side.connected() ? "" : ", without a connection from its primary")
+                    + "; a copy under claim " + claim.tag() + " is refused");
+        }
+        boolean behind = record.sync() == Sync.LOST || record.sync() == Sync.INCONSISTENT;
+        side.save(record.linked(session(target), base(target).orElse(""), Optional.empty())
+                .as(Role.SECONDARY, Sync.INCONSISTENT, behind ? record.since() : RecordStamps.now()));
+    }
+
+    private static boolean takes(QemuVolume side, MirrorRecord record, Claim claim) {
+        return record.role() == Role.SECONDARY
+                && record.claim().equals(claim)
+                && !record.session().isEmpty()
+                && side.coreDaemon.running()
+                && side.connected();
+    }
+
+    /**
+     * With the policy BLOCK the primary's writes wait for this very export, and nothing was acknowledged without it: the
+     * same session goes on. A primary whose writes do not wait refuses it; closing the target first ends the session.
+     */
+    private static boolean mayWait(MirrorRecord before, Volume volume, Claim claim) {
+        return volume.onLinkLoss() == Volume.LinkLoss.BLOCK
+                && before.role() == Role.SECONDARY
+                && before.claim().equals(claim)
+                && !before.session().isEmpty()
+                && (before.sync() == Sync.LOST || before.sync() == Sync.REPLICATING)
+                && before.isCertain();
+    }
+
+    static void synced(QemuVolume side, Claim claim, String link, Call call) throws HostException {
+        side.examine(call);
+        MirrorRecord record = side.needRecord();
+        boolean same = record.claim().equals(claim) && record.session().equals(link);
+        if (record.role() != Role.SECONDARY || !same) {
+            throw new HostException("volume " + side.name + " is " + record.role() + " under claim "
+                    + record.claim().tag() + ", link " + record.session() + "; the \"synced\" message for claim "
+                    + claim.tag() + ", link " + link + " is refused");
+        }
+        if (record.sync() == Sync.INCONSISTENT) {
+            if (!side.connected()) {
+                throw new HostException("volume " + side.name
+                        + " has lost the connection to its primary, so the replica may be incomplete");
+            }
+            side.save(record.in(Sync.REPLICATING, RecordStamps.now()));
+            side.alive(RecordStamps.now());
+        }
+    }
+
+    static void close(QemuVolume side, boolean inOrder, Call call) throws HostException {
+        MirrorRecord record = side.needRecord();
+        if (record.role() != Role.SECONDARY) {
+            if (record.role() == Role.IDLE) {
+                stopExport(side, call);
+            }
+            return;
+        }
+        boolean had = record.sync() == Sync.REPLICATING || record.sync() == Sync.LOST;
+        if (had && inOrder) {
+            side.save(record.as(Role.IDLE, Sync.CLEAN, RecordStamps.now()));
+        } else {
+            Sync sync = record.sync() == Sync.REPLICATING ? Sync.LOST : record.sync();
+            side.save(record.in(sync, RecordStamps.now()).linked("", base(record), Optional.empty()));
+        }
+        stopExport(side, call);
+    }
+
+    /** What an export's name says of the replica's content: the session that it is from, or {@link #SOME}; empty if it has none. */
+    static Optional<String> base(Target target) {
+        String base = target.export().substring(target.export().lastIndexOf('/') + 1);
+        return base.equals(NO_BASE) || base.isEmpty() ? Optional.empty() : Optional.of(base);
+    }
+
+    /** The session in an export's name. */
+    static String session(Target target) {
+        String[] parts = target.export().split("/", -1);
+        return parts.length < 2 ? "" : parts[parts.length - 2];
+    }
+
+    static void boundSilence(QemuVolume side) throws HostException {
+        OptionalLong pid = side.coreDaemon.pid();
+        if (pid.isEmpty()) {
+            throw new HostException(
+                    "the core daemon of volume " + side.name + " exited: " + side.coreDaemon.lastWords());
+        }
+        try {
+            if (Native.boundSilence(pid.getAsLong(), QemuVolume.SILENCE).isEmpty()) {
+                throw new HostException("the core daemon of volume " + side.name + " has no TCP socket");
+            }
+        } catch (IOException e) {
+            throw new HostException(
+                    "cannot set the TCP timeout for the mirror of " + side.name + " (requires root): " + e.getMessage(),
+                    e);
+        }
+    }
+
+    /** The session that the content is from; {@link #SOME} where that is not certain, "" where there is none. */
+    private static String base(MirrorRecord before) {
+        String session = "";
+        if (before.role() == Role.SECONDARY && before.isCertain()) {
+            session = switch (before.sync()) {
+                case LOST, REPLICATING -> before.session().isEmpty() ? before.base() : before.session();
+                case INCONSISTENT -> before.base();
+                default -> "";
+            };
+        }
+        return session.isEmpty() && before.sync() != Sync.NEW ? SOME : session;
+    }
+
+    private static String export(QemuVolume side, Claim claim, String session, String base) {
+        return String.join("/", side.group, side.name, claim.tag(), session, base.isEmpty() ? NO_BASE : base);
+    }
+}

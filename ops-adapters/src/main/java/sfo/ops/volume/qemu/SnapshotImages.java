@@ -1,0 +1,127 @@
+package sfo.ops.volume.qemu;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.autoservice.Snapshots;
+import sfo.ops.exec.Durable;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.Backing;
+import sfo.ops.volume.SplitBrainCopy;
+
+/**
+ * Snapshots taken by the mirror, for file systems that have none. Each is a mountable file {@code GROUP.VOLUME@NAME} on
+ * the appliance that took it. It is a clone if the file system of the backing file supports clones. Otherwise it is a
+ * sparse copy of the volume as of the start of the copy, made while clients keep writing.
+ */
+record SnapshotImages(Exec exec, QemuVolume side, Backing backing, Path folder) implements Snapshots {
+    private Path file(String name) {
+        return folder.resolve(side.group + "." + side.name + "@" + name);
+    }
+
+    @Override
+    public List<String> names(Call call) throws HostException {
+        return all().stream()
+                .filter(name -> !name.endsWith(SplitBrainCopy.UNFINISHED))
+                .toList();
+    }
+
+    private List<String> all() throws HostException {
+        String prefix = file("").toString();
+        try (Stream<Path> all = Files.list(folder)) {
+            return all.map(Path::toString)
+                    .filter(file -> file.startsWith(prefix))
+                    .map(file -> file.substring(prefix.length()))
+                    .sorted()
+                    .toList();
+        } catch (NoSuchFileException none) {
+            return List.of();
+        } catch (IOException | UncheckedIOException e) {
+            throw new HostException("cannot list " + folder + ": " + e.getMessage(), e);
+        }
+    }
+
+    @Override
+    public void take(String name, Call call) throws HostException {
+        endTaking(any -> true, call);
+        Path unfinished = file(name + SplitBrainCopy.UNFINISHED);
+        try {
+            Files.createDirectories(folder);
+            needRoom();
+            Files.createFile(
+                    unfinished, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("r--------")));
+            if (!cloned(unfinished, call)) {
+                copy(unfinished, call);
+            }
+            Durable.sync(unfinished);
+            Files.move(unfinished, file(name));
+            Durable.sync(folder);
+        } catch (IOException e) {
+            throw new HostException("cannot create " + file(name) + ": " + e, e);
+        } finally {
+            endTaking(name::equals, Call.within(Duration.ofSeconds(30)));
+        }
+    }
+
+    private boolean cloned(Path unfinished, Call call) throws HostException {
+        List<String> clone = List.of("cp", "--reflink=always", backing.path().toString(), unfinished.toString());
+        return !backing.isDevice()
+                && side.frozen.during(call, () -> exec.run(call, clone, "").ok());
+    }
+
+    private void copy(Path unfinished, Call call) throws HostException, IOException {
+        Backing image = new Backing(unfinished, backing.volume());
+        image.make();
+        side.frozen.during(call, () -> {
+            side.core.holdInstant(backing, image, call);
+            return image;
+        });
+        // the daemon writes there too, the same bytes; one request at a time, since QEMU 7.2 may abort at two that
+        // overlap
+        List<String> argv = new ArrayList<>(List.of("qemu-img", "convert", "-n", "--target-is-zero", "-m", "1"));
+        argv.addAll(List.of("-f", "raw", "-O", "raw", "-t", image.isWrittenDirectly() ? "none" : "writeback"));
+        argv.addAll(
+                List.of("nbd+unix:///" + CoreDaemon.INSTANT + "?socket=" + side.front.socket(), unfinished.toString()));
+        exec.tell(call, argv.toArray(String[]::new));
+        side.core.dropInstant(backing, call);
+    }
+
+    /** As much as the volume is large, for a clone too: the volume's own file may lie there, and has to take every write. */
+    private void needRoom() throws HostException, IOException {
+        long bytes = backing.volume().bytes();
+        long free = Files.getFileStore(folder).getUsableSpace();
+        if (free < bytes + SplitBrainCopy.ROOM_LEFT) {
+            throw new HostException("not enough space for a snapshot of volume " + side.name + ": " + (free >> 20)
+                    + " MiB are free in " + folder + ", and " + ((bytes + SplitBrainCopy.ROOM_LEFT) >> 20)
+                    + " MiB are needed; free up space or keep fewer snapshots");
+        }
+    }
+
+    @Override
+    public void endTaking(Predicate<String> named, Call call) throws HostException {
+        for (String name : all()) {
+            if (name.endsWith(SplitBrainCopy.UNFINISHED)
+                    && named.test(name.substring(0, name.lastIndexOf(SplitBrainCopy.UNFINISHED)))) {
+                if (side.coreDaemon.running()) {
+                    side.core.dropInstant(backing, call);
+                }
+                remove(name, call);
+            }
+        }
+    }
+
+    @Override
+    public void remove(String name, Call call) throws HostException {
+        new Backing(file(name), backing.volume()).remove();
+    }
+}

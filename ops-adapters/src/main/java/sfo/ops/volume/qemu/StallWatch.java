@@ -1,0 +1,67 @@
+package sfo.ops.volume.qemu;
+
+import java.time.Duration;
+import java.util.OptionalLong;
+
+/**
+ * Detects a replica that stays connected but completes no request. TCP timeouts miss this: a host with a hung disk still
+ * answers keepalives, and QEMU reconnects endlessly over a path that drops only large packets. Times are monotonic
+ * nanoseconds.
+ */
+final class StallWatch {
+    private static final Duration REMEMBERED = Duration.ofMinutes(10);
+    private static final Duration PAUSE = Duration.ofMinutes(1);
+
+    private String connection = "";
+    private long transferred;
+    private OptionalLong waitingSince = OptionalLong.empty();
+    private OptionalLong lastStall = OptionalLong.empty();
+    private boolean repeated;
+    private boolean stalled;
+
+    /**
+     * Takes one sample and returns whether the replica is stalled.
+     *
+     * @param socket identifies the connection; the handshake of a new one is not progress
+     * @param waiting whether a request is outstanding
+     */
+    boolean sample(String socket, long bytes, boolean waiting, long now) {
+        boolean progress = socket.equals(connection) && bytes != transferred;
+        connection = socket;
+        transferred = bytes;
+        if (!waiting || progress) {
+            reset();
+        }
+        if (waiting && waitingSince.isEmpty()) {
+            waitingSince = OptionalLong.of(now);
+        }
+        if (waiting && !stalled && !isWithin(waitingSince, QemuVolume.SILENCE, now)) {
+            stalled = true;
+            repeated = stalledRecently(now);
+            lastStall = OptionalLong.of(now);
+        }
+        return stalled;
+    }
+
+    void reset() {
+        waitingSince = OptionalLong.empty();
+        stalled = false;
+    }
+
+    boolean isWaiting() {
+        return waitingSince.isPresent();
+    }
+
+    boolean stalledRecently(long now) {
+        return isWithin(lastStall, REMEMBERED, now);
+    }
+
+    /** Whether to postpone the next resync, because each failing attempt stalls clients again. */
+    boolean shouldPause(long now) {
+        return repeated && isWithin(lastStall, PAUSE, now);
+    }
+
+    private static boolean isWithin(OptionalLong since, Duration limit, long now) {
+        return since.isPresent() && now - since.getAsLong() < limit.toNanos();
+    }
+}

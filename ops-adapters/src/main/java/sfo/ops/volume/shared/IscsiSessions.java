@@ -1,0 +1,143 @@
+package sfo.ops.volume.shared;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.api.Lack;
+import sfo.ops.exec.Durable;
+import sfo.ops.exec.Exec;
+import sfo.ops.exec.Exec.Output;
+import sfo.ops.exec.Tools;
+
+/**
+ * Keeps open-iscsi sessions to iSCSI targets while one of their LUNs is inspected or served. LUNs are identified by
+ * their udev names, which contain the portal, target and LUN. Sessions that the host opened itself are left unchanged.
+ */
+final class IscsiSessions {
+    private static final Pattern LUN = Pattern.compile("ip-(.+:\\d+)-iscsi-(.+)-lun-\\d+");
+    private static final String TOOL = "iscsiadm";
+    /** Exit codes of open-iscsi: there is a session already; there is no such session, or no such target known. */
+    private static final int EXISTS = 15;
+
+    private static final int NONE = 21;
+
+    private final Exec exec;
+    private final String tool;
+    private final Path data;
+
+    /**
+     * @param tool what is started for {@code iscsiadm}
+     * @param data has a folder for each session of ours, with a file for each disk that needs it
+     */
+    IscsiSessions(Exec exec, String tool, Path data) {
+        this.exec = exec;
+        this.tool = tool;
+        this.data = data;
+    }
+
+    IscsiSessions(Exec exec, Path data) {
+        this(exec, TOOL, data);
+    }
+
+    static List<Lack> lacks() {
+        return Tools.lacks(Map.of(TOOL, "open-iscsi"), false, "iscsi_tcp");
+    }
+
+    /** Returns when the disk is there; at once if it is none of a target. */
+    synchronized void begin(Path disk, Call call) throws HostException {
+        Matcher lun = LUN.matcher(String.valueOf(disk.getFileName()));
+        if (!lun.matches()) {
+            return;
+        }
+        Path session = session(lun);
+        boolean ours = !needed(session).isEmpty();
+        if (Files.exists(disk) && !ours) {
+            return;
+        }
+        try {
+            // before it begins: whoever ends it must know
+            Durable.write(session.resolve(lun.group()), new byte[0]);
+        } catch (IOException e) {
+            throw new HostException("cannot write in " + session + ": " + e.getMessage(), e);
+        }
+        if (Files.exists(disk)) {
+            return;
+        }
+        if (node(call, lun, NONE).exit() == NONE) {
+            node(call, lun, 0, "--op=new");
+            node(call, lun, 0, "--op=update", "--name=node.startup", "--value=manual");
+        }
+        if (node(call, lun, EXISTS, "--login").exit() == EXISTS && !ours) {
+            forget(session, lun);
+        }
+        while (!Files.exists(disk)) {
+            if (call.left().isZero()) {
+                throw new HostException(disk + " did not appear, though this host is logged in to " + lun.group(2)
+                        + "; to list the target's LUNs, run: iscsiadm -m session -P 3");
+            }
+            LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
+        }
+    }
+
+    /** Nobody needs that disk any more here. */
+    synchronized void end(Path disk, Call call) throws HostException {
+        Matcher lun = LUN.matcher(String.valueOf(disk.getFileName()));
+        if (!lun.matches()) {
+            return;
+        }
+        Path session = session(lun);
+        if (needed(session).equals(List.of(lun.group()))) {
+            node(call, lun, NONE, "--logout");
+        }
+        forget(session, lun);
+    }
+
+    private Path session(Matcher lun) {
+        return data.resolve(lun.group(1) + "-" + lun.group(2));
+    }
+
+    /** By which disks. */
+    private static List<String> needed(Path session) throws HostException {
+        if (!Files.exists(session)) {
+            return List.of();
+        }
+        try (Stream<Path> disks = Files.list(session)) {
+            return disks.map(disk -> String.valueOf(disk.getFileName()))
+                    .filter(name -> LUN.matcher(name).matches())
+                    .toList();
+        } catch (IOException e) {
+            throw new HostException("cannot read " + session + ": " + e.getMessage(), e);
+        }
+    }
+
+    private static void forget(Path session, Matcher lun) throws HostException {
+        try {
+            Durable.delete(session.resolve(lun.group()));
+        } catch (IOException e) {
+            throw new HostException("cannot remove the contents of " + session + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** @param fine an exit code that is no failure, beside 0 */
+    private Output node(Call call, Matcher lun, int fine, String... words) throws HostException {
+        List<String> argv = new ArrayList<>(List.of(tool, "--mode=node"));
+        argv.addAll(List.of("--targetname=" + lun.group(2), "--portal=" + lun.group(1)));
+        argv.addAll(List.of(words));
+        Output said = exec.run(call, argv, "");
+        if (!said.ok() && said.exit() != fine) {
+            throw new HostException(
+                    String.join(" ", argv) + " exited with " + said.exit() + ": " + (said.out() + said.err()).strip());
+        }
+        return said;
+    }
+}

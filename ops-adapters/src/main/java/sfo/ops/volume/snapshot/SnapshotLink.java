@@ -1,0 +1,175 @@
+package sfo.ops.volume.snapshot;
+
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
+import org.jspecify.annotations.Nullable;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Streaming;
+import sfo.protocol.model.Target;
+
+/**
+ * The mutual TLS connection over which a primary sends one snapshot. The stream is sent in length-prefixed chunks. A
+ * length of 0 marks it as complete, which the end of the connection alone would not prove.
+ */
+final class SnapshotLink implements AutoCloseable {
+    /** Without a byte for so long, a connection is taken for dead: a disk may take its time to write out what it was sent. */
+    private static final Duration SILENCE = Duration.ofSeconds(60);
+
+    private static final int CONNECTS_MILLIS = 5_000;
+    private static final int PIECE = 128 << 10;
+    /** No name of a snapshot begins so. */
+    private static final String REFUSED = "!";
+
+    /** Before the name of the last snapshot that both sides have, where the replica has later ones: it answers when they are gone. */
+    static final String BACK_TO = "<";
+
+    /** Before the name of a snapshot of which only that is sent which follows on the replica's resume token. */
+    static final String REST_OF = ">";
+
+    /** Before a replica's resume token, which stands before the names of its snapshots: who knows none takes it for an old one. */
+    static final String TOKEN = "~";
+
+    private final Socket wire;
+    private final DataInputStream in;
+    private final DataOutputStream out;
+    private volatile @Nullable Streaming command;
+    private volatile long movedAt = System.nanoTime();
+
+    private SnapshotLink(Socket wire, SSLSocket secured) throws IOException {
+        this.wire = wire;
+        this.in = new DataInputStream(new BufferedInputStream(secured.getInputStream(), PIECE));
+        this.out = new DataOutputStream(new BufferedOutputStream(secured.getOutputStream(), PIECE));
+    }
+
+    /** To a replica. */
+    static SnapshotLink to(Target target, SSLContext keys) throws IOException {
+        Socket wire = new Socket();
+        try {
+            wire.connect(new InetSocketAddress(target.host(), target.port()), CONNECTS_MILLIS);
+            return secured(wire, keys, true);
+        } catch (IOException e) {
+            wire.close();
+            throw e;
+        }
+    }
+
+    /** From a primary. */
+    static SnapshotLink from(Socket accepted, Supplier<SSLContext> keys) throws IOException {
+        try {
+            return secured(accepted, keys.get(), false);
+        } catch (IOException | RuntimeException e) {
+            accepted.close();
+            throw e;
+        }
+    }
+
+    private static SnapshotLink secured(Socket wire, SSLContext keys, boolean client) throws IOException {
+        SSLSocket secured = (SSLSocket) keys.getSocketFactory()
+                .createSocket(wire, wire.getInetAddress().getHostAddress(), wire.getPort(), true);
+        secured.setUseClientMode(client);
+        secured.setNeedClientAuth(!client);
+        wire.setSoTimeout(CONNECTS_MILLIS);
+        secured.startHandshake();
+        wire.setSoTimeout((int) SILENCE.toMillis());
+        return new SnapshotLink(wire, secured);
+    }
+
+    void say(String words) throws IOException {
+        out.writeUTF(words);
+        out.flush();
+        movedAt = System.nanoTime();
+    }
+
+    /** Says why the other side is not heard any further. */
+    void refuse(String why) throws IOException {
+        say(REFUSED + why.substring(0, Math.min(why.length(), 1000)));
+    }
+
+    /** @throws HostException with the reason of the other side, if it refuses */
+    String hear() throws IOException, HostException {
+        String words = in.readUTF();
+        movedAt = System.nanoTime();
+        if (words.startsWith(REFUSED)) {
+            throw new HostException("the peer refused the request: " + words.substring(REFUSED.length()));
+        }
+        return words;
+    }
+
+    /**
+     * Sends all that the command writes.
+     *
+     * @param limit bytes a second; 0: as many as go through
+     */
+    void send(Streaming from, LongSupplier limit) throws IOException, HostException {
+        command = from;
+        byte[] piece = new byte[PIECE];
+        for (int length = from.output().read(piece);
+                length >= 0;
+                length = from.output().read(piece)) {
+            out.writeInt(length);
+            out.write(piece, 0, length);
+            movedAt = System.nanoTime();
+            if (limit.getAsLong() > 0) {
+                LockSupport.parkNanos(length * Duration.ofSeconds(1).toNanos() / limit.getAsLong());
+            }
+        }
+        from.end(Call.within(SnapshotReceiver.COMMAND));
+        out.writeInt(0);
+        out.flush();
+    }
+
+    /** Gives the command a whole stream, or throws: then it has to be killed before it takes what it has for one. */
+    void receive(Streaming into) throws IOException, HostException {
+        command = into;
+        for (int length = in.readInt(); length > 0; length = in.readInt()) {
+            if (length > PIECE) {
+                throw new IOException("received a chunk of " + length + " bytes: expected at most " + PIECE);
+            }
+            byte[] piece = in.readNBytes(length);
+            try {
+                into.input().write(piece);
+            } catch (IOException ended) {
+                into.end(Call.within(SnapshotReceiver.COMMAND)); // it knows why
+                throw ended;
+            }
+            movedAt = System.nanoTime();
+        }
+    }
+
+    /** Whoever waits for the other side, or for the command, gets an error. */
+    void closeIfSilent() {
+        if (System.nanoTime() - movedAt > SILENCE.toNanos()) {
+            close();
+        }
+    }
+
+    boolean isClosed() {
+        return wire.isClosed();
+    }
+
+    /** From any thread. The wire itself: TLS would wait to say goodbye. */
+    @Override
+    public void close() {
+        try {
+            wire.close();
+        } catch (IOException gone) {
+            // nothing is left to close
+        }
+        Streaming running = command;
+        if (running != null) {
+            running.close();
+        }
+    }
+}

@@ -1,0 +1,187 @@
+package sfo.ops.volume.snapshot;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.volume.state.RecordStamps;
+import sfo.protocol.model.Target;
+
+/** Receives snapshots on a replica, one at a time, from the primary that knows the export's name. */
+final class SnapshotReceiver implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotReceiver.class);
+    /** For one command of the file system: a sync has to write whatever the kernel still has in memory, which may be much. */
+    static final Duration COMMAND = Duration.ofMinutes(30);
+
+    private static final Duration PAUSE = Duration.ofMillis(200);
+    /** For the thread, once all that it waits for is cut off. */
+    private static final Duration ENDS = Duration.ofSeconds(10);
+
+    /** Told when this side has everything up to then, before its primary is. */
+    @FunctionalInterface
+    interface Arrival {
+        void upTo(SnapshotReceiver by, Instant when) throws HostException;
+    }
+
+    final Target target;
+    private final SnapshotStore volume;
+    private final Supplier<SSLContext> keys;
+    private final Arrival arrival;
+    private final ServerSocket listening;
+    private final Thread thread;
+    private volatile @Nullable SnapshotLink link;
+    private volatile long heardAt = System.nanoTime();
+    private volatile String trouble = "";
+
+    /** @throws HostException if its address or port cannot be listened on */
+    SnapshotReceiver(Target target, SnapshotStore volume, Supplier<SSLContext> keys, Arrival arrival)
+            throws HostException {
+        this.target = target;
+        this.volume = volume;
+        this.keys = keys;
+        this.arrival = arrival;
+        try {
+            listening = new ServerSocket(target.port(), 0, InetAddress.getByName(target.host()));
+        } catch (IOException e) {
+            throw new HostException(
+                    "cannot listen for snapshots of volume " + target.volume() + " on " + target.host() + ":"
+                            + target.port() + ": " + e.getMessage() + "; see: ss -ltnp sport = :" + target.port(),
+                    e);
+        }
+        thread = new Thread(this::run, "snapshots to " + target.export());
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    private void run() {
+        while (!listening.isClosed()) {
+            try (SnapshotLink from = SnapshotLink.from(listening.accept(), keys)) {
+                link = from;
+                if (!listening.isClosed()) {
+                    take(from);
+                }
+            } catch (IOException | RuntimeException e) {
+                if (!listening.isClosed()) {
+                    LOG.info("A connection for {} closed: {}", target.export(), String.valueOf(e));
+                    LockSupport.parkNanos(PAUSE.toNanos()); // what fails at once may fail for long
+                }
+            } finally {
+                link = null;
+            }
+        }
+    }
+
+    private void take(SnapshotLink from) throws IOException {
+        try {
+            String export = from.hear();
+            if (!export.equals(target.export())) {
+                throw new HostException("export " + export + " does not exist");
+            }
+            heardAt = System.nanoTime();
+            volume.requireOwn(call());
+            List<String> here = volume.snapshots(call());
+            String token = volume.resumeToken(call());
+            from.say(((token.isEmpty() ? "" : SnapshotLink.TOKEN + token + " ") + String.join(" ", here)).strip());
+            String name = from.hear();
+            if (name.startsWith(SnapshotLink.REST_OF)) {
+                name = name.substring(SnapshotLink.REST_OF.length());
+            } else if (!token.isEmpty()) {
+                volume.dropPart(call());
+            }
+            if (name.startsWith(SnapshotLink.BACK_TO)) {
+                String common = name.substring(SnapshotLink.BACK_TO.length());
+                volume.backTo(common, call());
+                from.say(common);
+                name = from.hear();
+            }
+            // by its age: clocks differ
+            Instant when = RecordStamps.now().minusMillis(Long.parseLong(from.hear()));
+            if (!here.contains(name)) {
+                receive(from, name);
+            }
+            arrival.upTo(this, when);
+            trouble = "";
+            from.say(name);
+            heardAt = System.nanoTime();
+            volume.removeOld(call());
+        } catch (HostException e) {
+            String why = String.valueOf(e.getMessage());
+            if (!why.equals(trouble)) {
+                LOG.warn("Failed to receive a snapshot for {}: {}", target.export(), why);
+            }
+            trouble = why;
+            from.refuse(why);
+        }
+    }
+
+    /** What came of one that fails here is not left: it may be all that the pool had room for. One that is cut off may go on. */
+    private void receive(SnapshotLink from, String name) throws IOException, HostException {
+        volume.removeUnfinished(call());
+        try {
+            volume.receive(
+                    name,
+                    command -> {
+                        from.receive(command);
+                        command.end(call());
+                    },
+                    call());
+            volume.finish(name, call());
+        } catch (IOException | HostException e) {
+            volume.removeUnfinished(call());
+            if (e instanceof HostException && !from.isClosed()) {
+                volume.dropPart(call());
+            }
+            throw e;
+        }
+    }
+
+    private static Call call() {
+        return Call.within(COMMAND);
+    }
+
+    /** Whether its primary was heard since then, or sends something now. */
+    boolean hears(Duration patience) {
+        return link != null || System.nanoTime() - heardAt < patience.toNanos();
+    }
+
+    /** Why the last snapshot did not come; empty if it did. */
+    String trouble() {
+        return trouble;
+    }
+
+    void closeIfSilent() {
+        SnapshotLink now = link;
+        if (now != null) {
+            now.closeIfSilent();
+        }
+    }
+
+    /** What still comes in is cut off, and counts for nothing. Not to be called with a monitor that {@link Arrival} needs. */
+    @Override
+    public void close() {
+        try {
+            listening.close();
+        } catch (IOException gone) {
+            // it listens no more
+        }
+        SnapshotLink now = link;
+        if (now != null) {
+            now.close();
+        }
+        try {
+            thread.join(ENDS.toMillis());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

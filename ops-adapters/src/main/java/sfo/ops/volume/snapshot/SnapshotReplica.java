@@ -1,0 +1,138 @@
+package sfo.ops.volume.snapshot;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordFile;
+import sfo.ops.volume.state.RecordStamps;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+
+/**
+ * One snapshot-replicated volume on this appliance: its record and its sender or receiver. Its timestamps give the time
+ * up to which the replica has all writes, whether the replica is the peer or this appliance. Call all methods with this
+ * object's monitor held.
+ */
+final class SnapshotReplica {
+    final RecordFile file;
+
+    @Nullable
+    SnapshotSender sender;
+
+    @Nullable
+    SnapshotReceiver receiver;
+    /** Why the last snapshot did not arrive. */
+    String trouble = "";
+
+    SnapshotReplica(RecordFile file) {
+        this.file = file;
+    }
+
+    /**
+     * Records a link that is no more.
+     *
+     * @param patience for the next snapshot
+     * @return whether anything is another than before
+     */
+    boolean examine(Duration patience) throws HostException {
+        MirrorRecord record = file.need();
+        boolean sends = record.sync() == Sync.REPLICATING || record.sync() == Sync.SYNCING;
+        if (isPrimary(record) && sends && sender == null) {
+            alone(record);
+            return true;
+        }
+        boolean hears = receiver != null && receiver.hears(patience);
+        if (record.role() == Role.SECONDARY && record.sync() == Sync.REPLICATING && !hears) {
+            file.save(record.as(Role.SECONDARY, Sync.LOST, file.lastAlive(record)));
+            return true;
+        }
+        return false;
+    }
+
+    static boolean isPrimary(MirrorRecord record) {
+        return record.role() == Role.PRIMARY && record.ofThisBoot();
+    }
+
+    /** Nothing was ever written here. */
+    static boolean isNew(MirrorRecord record) {
+        return record.role() == Role.IDLE && record.sync() == Sync.NEW;
+    }
+
+    /** What is written from now on is here alone. */
+    void alone(MirrorRecord record) throws HostException {
+        Instant since = record.sync() == Sync.REPLICATING ? file.lastAlive(record) : record.since();
+        // the link keeps its name: whoever was its other end is told that it is no more
+        file.save(record.linked(record.session(), "", Optional.empty()).as(record.role(), Sync.SOLO, since));
+    }
+
+    /** Both sides had the same then. */
+    void equal(Role role, Instant when) throws HostException {
+        MirrorRecord record = file.need();
+        if (record.sync() != Sync.REPLICATING || when.isBefore(record.since())) { // a clock that was set back
+            file.save(record.as(role, Sync.REPLICATING, when));
+        }
+        file.alive(when);
+        trouble = "";
+    }
+
+    /** @param patience for the next snapshot */
+    MirrorState state(SnapshotStore volume, Duration patience, Call call) throws HostException {
+        MirrorRecord record = file.need();
+        String missing = "";
+        String aside;
+        long unsent = 0;
+        try {
+            SnapshotStore.Seen seen = volume.look(call);
+            missing = seen.missing();
+            // While snapshots are being transferred, the sender and the receiver check this.
+            if (missing.isEmpty() && !isPrimary(record) && record.sync() != Sync.REPLICATING && volume.isTaken(call)) {
+                missing = volume.foreign().text() + ". " + volume.foreign().mend();
+            }
+            aside = missing.isEmpty() ? beside(seen.kept()) : missing;
+            unsent = missing.isEmpty() && isPrimary(record) ? volume.unsent(call) : 0;
+        } catch (HostException e) {
+            aside = "cannot inspect the volume: " + e.getMessage(); // it counts as what it was last
+        }
+        boolean ended = record.role() == Role.PRIMARY && !record.ofThisBoot();
+        if (ended) {
+            // what it wrote after the last snapshot is kept aside by itself, unless it knew that it was alone
+            Sync sync = record.sync() == Sync.REPLICATING ? Sync.LOST : Sync.SOLO;
+            return upTo(record).state(Role.IDLE, sync, 0, join("was primary when it stopped", aside));
+        }
+        // what it wrote alone nobody may give up unasked, whether it can be seen now or not
+        if (!missing.isEmpty() && !(record.role() == Role.IDLE && record.sync() == Sync.SOLO)) {
+            return record.state(record.role(), Sync.FAILED, 0, aside);
+        }
+        String heard = receiver == null ? "" : receiver.trouble();
+        String wrong = trouble.isEmpty() ? heard : trouble;
+        String detail = record.sync() == Sync.REPLICATING && wrong.isEmpty()
+                ? "replicated by snapshots: all earlier writes are on both appliances"
+                : wrong;
+        boolean takesLong = isPrimary(record)
+                && record.sync() == Sync.REPLICATING
+                && file.lastAlive(record).plus(patience).isBefore(RecordStamps.now());
+        // a hand-over waits for one that is under way, before anything is taken down for it
+        Sync sync = takesLong ? Sync.SYNCING : record.sync();
+        return upTo(record).state(record.role(), sync, unsent, join(detail, aside));
+    }
+
+    private static String beside(List<String> kept) {
+        return kept.isEmpty() ? "" : "split-brain copy saved in " + String.join(", ", kept);
+    }
+
+    private MirrorRecord upTo(MirrorRecord record) {
+        return record.sync() == Sync.REPLICATING
+                ? record.was(record.role(), record.sync(), file.lastAlive(record), record.boot())
+                : record;
+    }
+
+    private static String join(String one, String other) {
+        return one.isEmpty() || other.isEmpty() ? one + other : one + "; " + other;
+    }
+}

@@ -1,0 +1,242 @@
+package sfo.ops.volume.snapshot;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Streaming;
+import sfo.ops.volume.state.RecordStamps;
+import sfo.protocol.model.Target;
+
+/**
+ * Periodically sends the primary's changes since the last snapshot that both appliances have. The next snapshot is
+ * taken only after the previous one has arrived. Sending stops at the first snapshot that fails to arrive.
+ */
+final class SnapshotSender {
+    /** Told from its own thread. */
+    interface Listener {
+        /** The other side has all that was written before. */
+        void delivered(SnapshotSender by, Instant when) throws HostException;
+
+        void failed(SnapshotSender by, String why);
+    }
+
+    final Target target;
+    private final SnapshotStore volume;
+    private final Supplier<SSLContext> keys;
+    private final Duration every;
+    private final long limit;
+    private final Listener listener;
+    private final CountDownLatch ended = new CountDownLatch(1);
+    private final ReentrantLock round = new ReentrantLock();
+    private volatile @Nullable SnapshotLink link;
+    /** By when the last one has to be there. */
+    private volatile Optional<Call> last = Optional.empty();
+
+    /** @param limit bytes a second, but for the last snapshot, for which clients wait; 0: none */
+    SnapshotSender(
+            Target target,
+            SnapshotStore volume,
+            Supplier<SSLContext> keys,
+            Duration every,
+            long limit,
+            Listener listener) {
+        this.target = target;
+        this.volume = volume;
+        this.keys = keys;
+        this.every = every;
+        this.limit = limit;
+        this.listener = listener;
+    }
+
+    /** @throws HostException unless the last snapshot of both sides is the same one */
+    void needEqual(Call call) throws HostException {
+        connected(to -> {
+            Optional<String> here = volume.last(call);
+            Optional<String> there = names(to.hear()).stream().reduce((earlier, later) -> later);
+            if (here.isEmpty() || !here.equals(there)) {
+                throw new HostException(
+                        "volume " + target.volume() + " has " + here.orElse("no snapshot") + " here, and "
+                                + there.orElse("none") + " on " + target.host()
+                                + "; the two must match after a switchover, so try again once the volume is replicated");
+            }
+            confirm(to, here.get(), RecordStamps.now());
+            return true;
+        });
+    }
+
+    void start() {
+        Thread thread = new Thread(this::run, "snapshots of " + target.export());
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    private void run() {
+        try {
+            do {
+                round.lock();
+                try {
+                    if (ended.getCount() > 0) {
+                        send();
+                    }
+                } finally {
+                    round.unlock();
+                }
+            } while (!ended.await(every.toMillis(), TimeUnit.MILLISECONDS));
+        } catch (HostException | RuntimeException e) {
+            if (ended.getCount() > 0) {
+                ended.countDown();
+                listener.failed(this, String.valueOf(e.getMessage()));
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /**
+     * Sends what is still missing, and ends. Nobody writes to the volume any more.
+     *
+     * @throws HostException if it does not arrive
+     */
+    void finish(Call call) throws HostException {
+        boolean works = ended.getCount() > 0;
+        last = Optional.of(call);
+        ended.countDown();
+        try {
+            if (!works || !round.tryLock(call.left().toMillis(), TimeUnit.MILLISECONDS)) {
+                throw new HostException(
+                        "the last snapshot of volume " + target.volume() + " has not arrived on " + target.host());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new HostException("the agent is shutting down", e);
+        }
+        try {
+            send();
+        } finally {
+            round.unlock();
+        }
+    }
+
+    /** What is under way is cut off. */
+    void stop() {
+        ended.countDown();
+        SnapshotLink now = link;
+        if (now != null) {
+            now.close();
+        }
+    }
+
+    /** To be called each second. */
+    void closeIfSilent() {
+        SnapshotLink now = link;
+        if (now != null) {
+            now.closeIfSilent();
+            if (last.filter(call -> call.left().isZero()).isPresent()) {
+                now.close();
+            }
+        }
+    }
+
+    private void send() throws HostException {
+        boolean all;
+        do {
+            all = connected(this::sendNext);
+        } while (!all && (ended.getCount() > 0 || last.isPresent()));
+    }
+
+    /** The rest of one that was cut off, or else one of now. */
+    private boolean sendNext(SnapshotLink to) throws IOException, HostException {
+        List<String> there = names(to.hear());
+        volume.finishThoseOf(there, call());
+        Optional<SnapshotStore.Rest> rest = !there.isEmpty() && there.get(0).startsWith(SnapshotLink.TOKEN)
+                ? volume.rest(there.get(0).substring(SnapshotLink.TOKEN.length()), call())
+                : Optional.empty();
+        if (rest.isPresent()) {
+            deliver(to, SnapshotLink.REST_OF, rest.get());
+            return false;
+        }
+        Optional<String> common =
+                volume.snapshots(call()).stream().filter(there::contains).reduce((earlier, later) -> later);
+        if (common.isPresent() && !there.get(there.size() - 1).equals(common.get())) {
+            to.say(SnapshotLink.BACK_TO + common.get());
+            need(to, common.get());
+        }
+        Instant when = RecordStamps.now();
+        if (common.isPresent() && volume.isAsIn(common.get(), call())) {
+            confirm(to, common.get(), when);
+        } else {
+            volume.removeUnfinished(call());
+            String name = volume.take(there, call());
+            deliver(to, "", new SnapshotStore.Rest(name, when, volume.send(name, common)));
+        }
+        listener.delivered(this, when);
+        volume.removeOld(call());
+        return true;
+    }
+
+    private void deliver(SnapshotLink to, String how, SnapshotStore.Rest snapshot) throws IOException, HostException {
+        try (Streaming changes = snapshot.stream()) {
+            to.say(how + snapshot.name());
+            to.say(age(snapshot.taken()));
+            to.send(changes, () -> ended.getCount() > 0 ? limit : 0);
+        }
+        need(to, snapshot.name());
+        volume.finish(snapshot.name(), call());
+    }
+
+    private static List<String> names(String heard) {
+        return heard.isEmpty() ? List.of() : List.of(heard.split(" "));
+    }
+
+    /** Nothing is missing there. */
+    private static void confirm(SnapshotLink to, String name, Instant when) throws IOException, HostException {
+        to.say(name);
+        to.say(age(when));
+        need(to, name);
+    }
+
+    private static String age(Instant when) {
+        return String.valueOf(Duration.between(when, RecordStamps.now()).toMillis());
+    }
+
+    private static void need(SnapshotLink to, String name) throws IOException, HostException {
+        String arrived = to.hear();
+        if (!arrived.equals(name)) {
+            throw new IOException("the replica reported snapshot \"" + arrived + "\"; expected " + name);
+        }
+    }
+
+    private interface Talk {
+        /** @return whether the other side has all that was written before it began */
+        boolean with(SnapshotLink to) throws IOException, HostException;
+    }
+
+    private boolean connected(Talk talk) throws HostException {
+        try (SnapshotLink to = SnapshotLink.to(target, keys.get())) {
+            link = to;
+            to.say(target.export());
+            return talk.with(to);
+        } catch (IOException e) {
+            throw new HostException(
+                    "cannot send snapshots of volume " + target.volume() + " to " + target.host() + ": "
+                            + e.getMessage() + "; on that appliance, run: sfo cdp show " + target.volume(),
+                    e);
+        } finally {
+            link = null;
+        }
+    }
+
+    private Call call() {
+        return last.orElseGet(() -> Call.within(SnapshotReceiver.COMMAND));
+    }
+}

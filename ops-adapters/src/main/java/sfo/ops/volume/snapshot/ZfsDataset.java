@@ -1,0 +1,513 @@
+package sfo.ops.volume.snapshot;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.exec.Streaming;
+import sfo.ops.volume.fs.Mounts;
+import sfo.ops.volume.fs.Zfs;
+import sfo.ops.volume.fs.ZfsFeatures;
+import sfo.protocol.model.Reason;
+
+/**
+ * A ZFS dataset that is replicated by snapshots. The same dataset serves as the replica (read-only and unmounted) and
+ * as the writable primary. Its replication snapshots coexist with those of auto-snap and other tools, which stay on the
+ * appliance that took them.
+ */
+final class ZfsDataset extends SnapshotStore {
+    /** Says whose it is: {@code GROUP/VOLUME}. */
+    private static final String OWNER = "sfo:volume";
+
+    /** Says whether it can be written to, or could when this appliance ended. {@code readonly} is anybody's to set. */
+    private static final String WRITTEN = "sfo:written";
+
+    private static final String SNAPSHOT = "sfo-";
+    private static final String KEPT = ".kept-";
+    /** How ZFS refuses what does not follow on what it has. */
+    private static final Pattern CHANGED = Pattern.compile("has been modified|does not match incremental source");
+
+    private static final Pattern TOKEN = Pattern.compile("\\d+(-[0-9a-f]+){3}");
+    private static final Set<String> RESERVED = Set.of("reservation", "refreservation");
+    /** The first that lets a snapshot go when the last clone of it does. */
+    private static final int VERSION = 18;
+
+    private final Exec exec;
+    private final Zfs zfs;
+    private final String owner;
+    private final String dataset;
+    private final Path point;
+
+    /** @param point where it is mounted while it can be written to; never by ZFS at boot */
+    ZfsDataset(Exec exec, Zfs zfs, String owner, String dataset, Path point) {
+        this.exec = exec;
+        this.zfs = zfs;
+        this.owner = owner;
+        this.dataset = dataset;
+        this.point = point;
+    }
+
+    private String pool() {
+        return dataset.substring(0, dataset.indexOf('/'));
+    }
+
+    private String parent() {
+        return dataset.substring(0, dataset.lastIndexOf('/'));
+    }
+
+    // --- its place
+
+    @Override
+    Path path() {
+        return point;
+    }
+
+    @Override
+    Seen look(Call call) throws HostException {
+        try {
+            Exec.Output list =
+                    zfs.run(call, "zfs", "list", "-H", "-r", "-d", "1", "-t", "filesystem", "-o", "name", parent());
+            List<String> all = list.out().lines().toList();
+            if (all.contains(dataset)) {
+                return new Seen(
+                        "",
+                        all.stream()
+                                .filter(name -> name.startsWith(dataset + KEPT))
+                                .sorted()
+                                .toList());
+            }
+            return Seen.nothing(
+                    zfs.isThere(pool(), call)
+                            ? "dataset " + dataset + " no longer exists; to list the pool's datasets, run: zfs list -r "
+                                    + pool()
+                            : "the volume's pool is not imported; run: zpool import " + pool());
+        } catch (HostException e) {
+            if (call.left().isZero()) {
+                throw e; // a ZFS that is slow, or busy, may have all of it
+            }
+            return Seen.nothing("cannot query the volume's pool: " + e.getMessage());
+        }
+    }
+
+    @Override
+    void prepare(Call call) throws HostException {
+        if (!zfs.isThere(parent(), call)) {
+            throw new HostException(
+                    "parent dataset " + parent() + " of " + dataset
+                            + " does not exist; expected it on every member, in a pool that is imported at boot; see: zpool import, zfs list");
+        }
+        for (String[] version : zfs.table(1, call, "zpool", "list", "-H", "-o", "version", pool())) {
+            if (version[0].matches("\\d+") && Integer.parseInt(version[0]) < VERSION) {
+                throw new HostException("pool " + pool() + " has version " + version[0] + "; expected " + VERSION
+                        + " or later; run: zpool upgrade " + pool());
+            }
+        }
+        // zfs-fuse does not know the property
+        Exec.Output encryption = zfs.run(call, "zfs", "get", "-H", "-o", "value", "encryption", parent());
+        if (encryption.ok() && !Set.of("off", "-").contains(encryption.out().strip())) {
+            throw new HostException(
+                    "dataset " + parent() + " is encrypted (" + encryption.out().strip()
+                            + "), and ZFS cannot receive the initial snapshot into an encrypted dataset; expected a dataset with encryption=off; see: zfs get -r"
+                            + " encryption " + pool());
+        }
+        if (zfs.isThere(dataset, call)) {
+            String whose = isTaken(call) ? "" : ", left by an earlier volume with the same name";
+            throw new HostException("dataset " + dataset + " already exists" + whose
+                    + "; expected a name that is unused on every member; if the dataset is no longer needed, run: zfs destroy -r "
+                    + dataset);
+        }
+        List<String> words = new ArrayList<>(List.of("zfs", "create"));
+        Map<String, String> properties = new TreeMap<>(new ZfsFeatures(zfs).aclProperties(parent(), call));
+        properties.put("atime", "off");
+        words.addAll(options(properties));
+        words.add(dataset);
+        zfs.need(call, words.toArray(String[]::new));
+    }
+
+    /** Those of a replica, and others. */
+    private List<String> options(Map<String, String> others) {
+        Map<String, String> all = new TreeMap<>(others);
+        all.put("canmount", "noauto");
+        all.put("readonly", "on");
+        all.put("mountpoint", point.toString());
+        all.put("com.sun:auto-snapshot", "false"); // one that is taken while another arrives delays that
+        all.put(OWNER, owner);
+        all.put(WRITTEN, "no");
+        List<String> options = new ArrayList<>();
+        all.forEach((name, value) -> options.addAll(List.of("-o", name + "=" + value)));
+        return options;
+    }
+
+    /** It says whose it is. */
+    @Override
+    void unprepare(Call call) throws HostException {
+        deleteAll(call);
+    }
+
+    @Override
+    boolean isTaken(Call call) throws HostException {
+        return zfs.find(OWNER, dataset, call)
+                .filter(whose -> !whose.equals(owner))
+                .isPresent();
+    }
+
+    @Override
+    Reason foreign() {
+        return new Reason(
+                "REPLICA-FOREIGN",
+                Reason.Weight.BLOCKS,
+                "dataset " + dataset + " does not belong to this volume and was left untouched (expected " + OWNER + "="
+                        + owner + ")",
+                "Import the correct pool, or move the dataset away: zfs rename " + dataset + " " + dataset + ".other");
+    }
+
+    @Override
+    List<String> children(Call call) throws HostException {
+        return zfs.table(1, call, "zfs", "list", "-H", "-r", "-t", "filesystem,volume", "-o", "name", dataset).stream()
+                .map(row -> row[0])
+                .filter(name -> !name.equals(dataset))
+                .toList();
+    }
+
+    // --- what is written to
+
+    @Override
+    boolean exists(Call call) throws HostException {
+        return zfs.find(WRITTEN, dataset, call).equals(Optional.of("yes"));
+    }
+
+    /** The pool may have gone under it. */
+    @Override
+    boolean isSeen() throws HostException {
+        return isMounted() && Files.exists(point);
+    }
+
+    @Override
+    void open(Call call) throws HostException {
+        if (!exists(call)) {
+            unmount(call); // somebody may have looked into the replica
+            dropPart(call);
+            Optional<String> last = last(call);
+            if (last.isPresent() && isNewest(last.get(), call)) {
+                zfs.needFree(
+                        call, "zfs", "rollback", at(last.get())); // what came of one that was cut off is there, too
+            }
+            zfs.set(WRITTEN, "yes", dataset, call);
+        }
+        mount(call);
+    }
+
+    @Override
+    void close(String as, Call call) throws HostException {
+        if (exists(call) && !isTaken(call)) {
+            unmount(call);
+            removeUnfinished(call);
+            Optional<String> last = last(call);
+            if (last.isPresent() && !isNewest(last.get(), call)) {
+                setAside(as, call);
+                return;
+            }
+            if (last.isPresent()) {
+                zfs.needFree(call, "zfs", "rollback", at(last.get()));
+            }
+            zfs.set("readonly", "on", dataset, call);
+            zfs.set(WRITTEN, "no", dataset, call);
+        }
+    }
+
+    private boolean isMounted() throws HostException {
+        return Mounts.at(point).filter(mount -> mount.source().equals(dataset)).isPresent();
+    }
+
+    private void mount(Call call) throws HostException {
+        Optional<Mounts.Mount> there = Mounts.at(point);
+        if (isMounted() && (!isSeen() || there.orElseThrow().readOnly())) {
+            unmount(call); // of a pool that is gone, or somebody only looked at it
+            there = Mounts.at(point);
+        }
+        if (there.isEmpty()) {
+            zfs.set("readonly", "off", dataset, call);
+            zfs.needFree(call, "zfs", "mount", dataset);
+        }
+        if (!isMounted()) {
+            throw new HostException(
+                    there.isPresent()
+                            ? point + " is in use: " + there.get().source() + " is mounted there; expected dataset "
+                                    + dataset + " or nothing; run: umount " + point
+                            : "dataset " + dataset + " is mounted, but this agent does not see it at " + point
+                                    + "; run: zfs unmount " + dataset + ", zfs set mountpoint=" + point + " " + dataset
+                                    + "; with zfs-fuse, start zfs-fuse and the agent in the same mount namespace");
+        }
+    }
+
+    private void unmount(Call call) throws HostException {
+        if (isMounted()) {
+            Mounts.unmount(exec, point, call);
+        }
+        try {
+            if (Mounts.at(point).isEmpty()) {
+                Files.deleteIfExists(point);
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot remove " + point + ": " + e.getMessage(), e);
+        }
+    }
+
+    @Override
+    boolean isAsIn(String snapshot, Call call) throws HostException {
+        if (!isNewest(snapshot, call)) {
+            return false; // a snapshot of somebody else's would be lost with what came after ours
+        }
+        String now = take(List.of(), call);
+        try {
+            return !zfs.differ(at(snapshot), at(unfinished(now)), call);
+        } finally {
+            delete(unfinished(now), call);
+        }
+    }
+
+    @Override
+    void leave(String as, Call call) throws HostException {
+        if (exists(call)) {
+            mount(call); // only then is in it what was acknowledged just before a power cut
+            unmount(call);
+            Optional<String> last = last(call);
+            if (last.isPresent() && isAsIn(last.get(), call)) {
+                close(as, call);
+                return;
+            }
+            setAside(as, call);
+        } else {
+            endLeave(as, call);
+        }
+    }
+
+    private void setAside(String as, Call call) throws HostException {
+        zfs.needFree(call, "zfs", "rename", dataset, dataset + KEPT + as);
+        endLeave(as, call);
+    }
+
+    @Override
+    void endLeave(String as, Call call) throws HostException {
+        String kept = dataset + KEPT + as;
+        if (zfs.isThere(kept, call)) {
+            goOnWithout(kept, call);
+        }
+    }
+
+    /** Makes the replica anew as in the last snapshot that both sides have: that and those before it become its own. */
+    private void goOnWithout(String kept, Call call) throws HostException {
+        if (!zfs.isThere(dataset, call)) {
+            zfs.set("readonly", "on", kept, call);
+            zfs.need(call, "zfs", "inherit", "mountpoint", kept);
+            Map<String, String> own = new TreeMap<>();
+            for (String[] f :
+                    zfs.table(2, call, "zfs", "get", "-H", "-s", "local", "-o", "property,value", "all", kept)) {
+                own.put(f[0], f[1]);
+            }
+            own.keySet().removeAll(RESERVED); // the pool may not have that room twice
+            Optional<String> last = all(kept, call).stream()
+                    .filter(name -> name.startsWith(SNAPSHOT) && !name.endsWith(UNFINISHED))
+                    .reduce((earlier, later) -> later);
+            List<String> words = new ArrayList<>(List.of("zfs", last.isPresent() ? "clone" : "create"));
+            words.addAll(options(own));
+            last.ifPresent(name -> words.add(kept + "@" + name));
+            words.add(dataset);
+            zfs.need(call, words.toArray(String[]::new));
+        }
+        unmount(call); // zfs-fuse mounts each clone
+        if (zfs.get("origin", dataset, call).startsWith(kept + "@")) {
+            zfs.needFree(call, "zfs", "promote", dataset);
+        }
+    }
+
+    /** Refused where somebody made datasets in it. */
+    @Override
+    void deleteAll(Call call) throws HostException {
+        if (!zfs.isThere(dataset, call) || isTaken(call)) {
+            return;
+        }
+        List<String> within = children(call);
+        if (!within.isEmpty()) {
+            throw new HostException("dataset " + dataset
+                    + " contains child datasets, which are never deleted automatically: " + String.join(", ", within)
+                    + "; move them with zfs rename or remove them with zfs destroy first");
+        }
+        unmount(call);
+        for (Optional<String> clone = clone(call); clone.isPresent(); clone = clone(call)) {
+            zfs.needFree(call, "zfs", "promote", clone.get()); // what was kept has its snapshots from then on
+        }
+        zfs.needFree(call, "zfs", "destroy", "-r", dataset);
+    }
+
+    /** Any that was made of a snapshot of it, as what was kept. */
+    private Optional<String> clone(Call call) throws HostException {
+        return zfs.table(2, call, "zfs", "list", "-H", "-r", "-t", "filesystem", "-o", "name,origin", pool()).stream()
+                .filter(f -> f[1].startsWith(dataset + "@"))
+                .map(f -> f[0])
+                .findFirst();
+    }
+
+    // --- snapshots
+
+    private String at(String name) {
+        return dataset + "@" + SNAPSHOT + name;
+    }
+
+    /** Whoever took them, in that order; without those that are there only for what was kept. */
+    private List<String> all(String of, Call call) throws HostException {
+        List<String> names = new ArrayList<>();
+        for (String[] f : zfs.table(
+                2, call, "zfs", "list", "-H", "-r", "-d", "1", "-t", "snapshot", "-o", "name,defer_destroy", of)) {
+            if (!f[0].startsWith(of + "@")) {
+                throw new HostException("zfs list printed \"" + f[0] + "\" among the snapshots of " + of);
+            }
+            if (!f[1].equals("on")) {
+                names.add(f[0].substring(of.length() + 1));
+            }
+        }
+        return names;
+    }
+
+    private boolean isNewest(String name, Call call) throws HostException {
+        List<String> all = all(dataset, call);
+        return !all.isEmpty() && all.get(all.size() - 1).equals(SNAPSHOT + name);
+    }
+
+    @Override
+    List<String> names(Call call) throws HostException {
+        return all(dataset, call).stream()
+                .filter(name -> name.startsWith(SNAPSHOT))
+                .map(name -> name.substring(SNAPSHOT.length()))
+                .toList();
+    }
+
+    @Override
+    void snapshot(String name, Call call) throws HostException {
+        requireOwn(call);
+        if (isMounted()) {
+            exec.need(call, "sync", "-f", point.toString()); // what is only mapped into memory counts from then on
+        }
+        zfs.need(call, "zfs", "snapshot", at(name));
+    }
+
+    @Override
+    void rename(String name, String next, Call call) throws HostException {
+        zfs.needFree(call, "zfs", "rename", at(name), at(next));
+    }
+
+    /** One from which something was kept goes with that. */
+    @Override
+    void delete(String name, Call call) throws HostException {
+        zfs.needFree(call, "zfs", "destroy", "-d", at(name));
+    }
+
+    @Override
+    Streaming send(String name, Optional<String> parent) throws HostException {
+        List<String> words = new ArrayList<>(List.of("zfs", "send"));
+        parent.ifPresent(p -> words.addAll(List.of("-i", at(p))));
+        words.add(at(unfinished(name)));
+        return zfs.stream(words.toArray(String[]::new));
+    }
+
+    /** Where ZFS does not count it, it is at least what the dataset has grown by, and what that snapshot alone still has. */
+    @Override
+    long unsent(Call call) throws HostException {
+        Optional<String> last = last(call);
+        if (last.isEmpty()) {
+            return zfs.number("referenced", dataset, call);
+        }
+        String then = at(last.get());
+        String written = "written@" + SNAPSHOT + last.get();
+        return zfs.ifKnown(written, dataset, call).isPresent()
+                ? zfs.number(written, dataset, call)
+                : Math.max(
+                        0,
+                        zfs.number("referenced", dataset, call)
+                                - zfs.number("referenced", then, call)
+                                + zfs.number("used", then, call));
+    }
+
+    @Override
+    String resumeToken(Call call) throws HostException {
+        return zfs.ifKnown("receive_resume_token", dataset, call)
+                .filter(TOKEN.asMatchPredicate())
+                .orElse("");
+    }
+
+    @Override
+    void dropPart(Call call) throws HostException {
+        if (!resumeToken(call).isEmpty()) {
+            zfs.needFree(call, "zfs", "receive", "-A", dataset);
+        }
+    }
+
+    /** A token may name any snapshot of this host: only one that was on its way is sent. */
+    @Override
+    Optional<Rest> rest(String token, Call call) throws HostException {
+        if (!TOKEN.matcher(token).matches()) {
+            return Optional.empty();
+        }
+        Exec.Output trial = zfs.run(call, "zfs", "send", "-nP", "-t", token);
+        for (String name : names(call)) {
+            if (trial.ok() && name.endsWith(UNFINISHED) && trial.out().contains("\t" + at(name) + "\t")) {
+                Instant taken = Instant.ofEpochSecond(zfs.number("creation", at(name), call));
+                return Optional.of(
+                        new Rest(name.replace(UNFINISHED, ""), taken, zfs.stream("zfs", "send", "-t", token)));
+            }
+        }
+        return Optional.empty();
+    }
+
+    @Override
+    void backTo(String name, Call call) throws HostException {
+        super.backTo(name, call);
+        zfs.needFree(call, "zfs", "rollback", at(name));
+    }
+
+    /**
+     * Only the first one is forced ({@code -F}), onto a dataset that was just made: what that has is given up, with every snapshot that
+     * somebody takes meanwhile.
+     */
+    @Override
+    void receive(String name, Source stream, Call call) throws IOException, HostException {
+        if (exists(call)) {
+            throw new HostException(
+                    "dataset " + dataset
+                            + " contains local writes that a snapshot from the peer would overwrite; expected a replica; run: sfo cdp show");
+        }
+        Optional<String> last = last(call);
+        List<String> words = new ArrayList<>(List.of("zfs", "receive", "-u"));
+        if (last.isEmpty()) {
+            requireOwn(call);
+            words.add("-F");
+        }
+        if (zfs.resumes(pool(), call)) {
+            words.add("-s");
+        }
+        words.add(at(unfinished(name)));
+        try (Streaming receive = zfs.stream(words.toArray(String[]::new))) {
+            stream.into(receive);
+        } catch (HostException e) {
+            String said = String.valueOf(e.getMessage()).replaceAll("\\s+", " ");
+            boolean changed = last.isPresent() && CHANGED.matcher(said).find();
+            throw changed
+                    ? new HostException(
+                            "replica " + dataset
+                                    + " was modified and cannot receive snapshots until it is rolled back; run: zfs rollback -r "
+                                    + at(last.get()) + " (" + said + ")",
+                            e)
+                    : e;
+        }
+    }
+}

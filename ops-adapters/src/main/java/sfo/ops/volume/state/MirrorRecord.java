@@ -1,0 +1,148 @@
+package sfo.ops.volume.state;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Optional;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Target;
+import sfo.protocol.model.Volume;
+
+/**
+ * The state that an appliance stores for one volume, written to disk before it takes effect. The JSON format is
+ * append-only.
+ *
+ * @param volume the definition from the last call, which a restarted agent needs to monitor the volume
+ * @param claim the claim under which the volume has its role
+ * @param seen the highest claim ever seen; a lower one is refused
+ * @param session the session of the current or last export between primary and replica; empty if there was none
+ * @param base on a replica, the session whose interruption left this content, so that a primary that tracked its later
+ *     writes can send only those; "?" if unknown, empty if there is none
+ * @param target on a primary, the current or last mirror target; on a replica, the target offered to a primary that has
+ *     not started mirroring
+ * @param prior the state before this replica was promoted, for undoing the promotion
+ * @param boot the ID of the boot in which this state was entered, and whose clock gave {@code since}
+ */
+public record MirrorRecord(
+        int version,
+        String group,
+        Volume volume,
+        Role role,
+        Claim claim,
+        Claim seen,
+        Sync sync,
+        Instant since,
+        String session,
+        String base,
+        Optional<Target> target,
+        Optional<Prior> prior,
+        String boot) {
+    /** A replica before its promotion. */
+    public record Prior(Role role, Claim claim, Sync sync, Instant since, String boot) {}
+
+    public static MirrorRecord fresh(String group, Volume volume) {
+        return new MirrorRecord(
+                1,
+                group,
+                volume,
+                Role.IDLE,
+                Claim.NONE,
+                Claim.NONE,
+                Sync.NEW,
+                Instant.now(),
+                "",
+                "",
+                Optional.empty(),
+                Optional.empty(),
+                bootIdentity());
+    }
+
+    /** What it becomes now. */
+    public MirrorRecord as(Role newRole, Sync newSync, Instant newSince) {
+        return was(newRole, newSync, newSince, bootIdentity());
+    }
+
+    /** What it became in an earlier boot, or in this one, and is only known now. */
+    public MirrorRecord was(Role newRole, Sync newSync, Instant then, String thatBoot) {
+        return new MirrorRecord(
+                version, group, volume, newRole, claim, seen, newSync, then, session, base, target, prior, thatBoot);
+    }
+
+    /** Again what it was before its promotion. */
+    public MirrorRecord again(Prior before) {
+        return under(before.claim()).was(before.role(), before.sync(), before.since(), before.boot());
+    }
+
+    /** The same role in another state; {@code since} is kept if the state is the same. */
+    public MirrorRecord in(Sync newSync, Instant newSince) {
+        return newSync == sync ? this : as(role, newSync, newSince);
+    }
+
+    public MirrorRecord of(Volume newVolume) {
+        return new MirrorRecord(
+                version, group, newVolume, role, claim, seen, sync, since, session, base, target, prior, boot);
+    }
+
+    public MirrorRecord under(Claim newClaim) {
+        Claim highest = newClaim.compareTo(seen) > 0 ? newClaim : seen;
+        return new MirrorRecord(
+                version, group, volume, role, newClaim, highest, sync, since, session, base, target, prior, boot);
+    }
+
+    public MirrorRecord linked(String newSession, String newBase, Optional<Target> newTarget) {
+        return new MirrorRecord(
+                version, group, volume, role, claim, seen, sync, since, newSession, newBase, newTarget, prior, boot);
+    }
+
+    /** Clients may have written to it: a primary is no longer what it was before. */
+    public MirrorRecord served() {
+        return role == Role.PRIMARY ? after(Optional.empty()) : this;
+    }
+
+    public MirrorRecord after(Optional<Prior> newPrior) {
+        return new MirrorRecord(
+                version, group, volume, role, claim, seen, sync, since, session, base, target, newPrior, boot);
+    }
+
+    /** Whether all that was acknowledged is on its disk: what only its cache had is gone with the power. */
+    @JsonIgnore
+    public boolean isCertain() {
+        return volume.mode() == Volume.Mode.SYNCHRONOUS || ofThisBoot();
+    }
+
+    public boolean ofThisBoot() {
+        return boot.equals(bootIdentity());
+    }
+
+    /** The kernel's boot id and the start of process 1: namespaces share the first, containers differ in the second. */
+    static String bootIdentity() {
+        try {
+            String stat = Files.readString(Path.of("/proc/1/stat"), StandardCharsets.ISO_8859_1);
+            String start = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1)[19];
+            return Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip() + "/" + start;
+        } catch (IOException e) {
+            throw new IllegalStateException("cannot read the boot ID from /proc", e);
+        }
+    }
+
+    /** As it is told to others, whichever kind of mirror it is of. */
+    public MirrorState state(Role asRole, Sync asSync, long behind, String detail) {
+        return new MirrorState(
+                group,
+                volume.name(),
+                asRole,
+                claim,
+                asSync,
+                Optional.of(since),
+                !ofThisBoot(),
+                behind,
+                session,
+                detail);
+    }
+}

@@ -1,0 +1,119 @@
+package sfo.ops.volume.state;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Durable;
+import sfo.protocol.json.Json;
+
+/** The on-disk record of one volume and, next to it, the time when its mirror link was last seen alive. Thread-safe. */
+public final class RecordFile {
+    public final String group;
+    public final String volume;
+    private final Path file;
+    private final Path seen;
+    private @Nullable MirrorRecord record;
+
+    /** @param folder the group's */
+    public RecordFile(String group, String volume, Path folder) {
+        this.group = group;
+        this.volume = volume;
+        this.file = folder.resolve(volume + ".json");
+        this.seen = folder.resolve(volume + ".seen");
+    }
+
+    /** Those of all volumes below a folder that has one for each group. */
+    public static List<RecordFile> all(Path data) throws HostException {
+        List<RecordFile> found = new ArrayList<>();
+        if (!Files.isDirectory(data)) {
+            return found;
+        }
+        try (DirectoryStream<Path> groups = Files.newDirectoryStream(data, Files::isDirectory)) {
+            for (Path group : groups) {
+                try (DirectoryStream<Path> files = Files.newDirectoryStream(group, "*.json")) {
+                    for (Path file : files) {
+                        String volume = String.valueOf(file.getFileName()).replaceFirst("\\.json$", "");
+                        found.add(new RecordFile(String.valueOf(group.getFileName()), volume, group));
+                    }
+                }
+            }
+        } catch (IOException | DirectoryIteratorException e) {
+            throw new HostException("cannot list the volumes recorded in " + data + ": " + e.getMessage(), e);
+        }
+        return found;
+    }
+
+    public synchronized Optional<MirrorRecord> record() throws HostException {
+        if (record == null && Files.exists(file)) {
+            try {
+                record = Json.read(Files.readString(file), MirrorRecord.class);
+            } catch (IOException | UncheckedIOException e) {
+                throw new HostException(
+                        "cannot read the record of volume " + volume + ", " + file + ": " + e.getMessage()
+                                + "; move the file away and resync the volume from the other appliance",
+                        e);
+            }
+        }
+        return Optional.ofNullable(record);
+    }
+
+    public MirrorRecord need() throws HostException {
+        return record().orElseThrow(() -> new HostException("volume " + volume + " of group " + group
+                + " was never created on this appliance; on the active appliance, run: sfo status " + group));
+    }
+
+    /** Durable when this returns; only then may what it says be brought about. */
+    public synchronized void save(MirrorRecord next) throws HostException {
+        if (next.equals(record)) {
+            return;
+        }
+        try {
+            Durable.write(file, Json.bytes(next));
+        } catch (IOException e) {
+            throw new HostException("cannot write " + file + ": " + e.getMessage(), e);
+        }
+        record = next;
+    }
+
+    public synchronized void forget() throws HostException {
+        try {
+            Durable.delete(file);
+            Files.deleteIfExists(seen);
+        } catch (IOException e) {
+            throw new HostException("cannot remove " + file + ": " + e.getMessage(), e);
+        }
+        record = null;
+    }
+
+    /** Not fsynced: after a power cut it may be older than the truth, which only makes the replica look worse. */
+    public void alive(Instant when) throws HostException {
+        try {
+            if (!Files.exists(seen)) {
+                Files.createFile(seen);
+            }
+            Files.setLastModifiedTime(seen, FileTime.from(when));
+        } catch (IOException e) {
+            throw new HostException("cannot touch " + seen + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** When the link was last known to live: since then, the sides may differ. */
+    public Instant lastAlive(MirrorRecord now) {
+        try {
+            Instant last = Files.getLastModifiedTime(seen).toInstant();
+            return last.isAfter(now.since()) ? last : now.since();
+        } catch (IOException neverLinked) {
+            return now.since();
+        }
+    }
+}

@@ -1,0 +1,218 @@
+package sfo.ops.linux;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import sfo.ops.api.Call;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.fs.Mounts;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordFile;
+import sfo.protocol.control.Views.FoundView;
+import sfo.protocol.control.Views.StorageView;
+import sfo.protocol.model.Volume;
+import sfo.testing.HostTest;
+import sfo.testing.KernelSupport;
+
+/** On what DRBD 9.22's utilities and zfs-fuse print; the btrfs is a real one. */
+@Timeout(180)
+@ResourceLock("mounts")
+class StorageScannerTest {
+    private static final String RESOURCES = """
+            'drbdadm sh-resources') printf 'web-1\\nweb-2\\nweb-3\\nweb-4\\nweb-5\\n' ;;
+            'drbdsetup events2'*) cat <<END
+            exists resource name:web-1 role:Secondary suspended:no write-ordering:flush
+            exists connection name:web-1 peer-node-id:0 conn-name:peer connection:Connected role:Secondary congested:no
+            exists device name:web-1 volume:0 minor:1 disk:UpToDate size:65496 read:0 written:70005 al-writes:8
+            exists peer-device name:web-1 peer-node-id:0 conn-name:peer volume:0 replication:Established peer-disk:UpToDate
+            exists resource name:web-2 role:Primary suspended:no write-ordering:flush
+            exists device name:web-2 volume:0 minor:2 disk:UpToDate size:1024 read:0 written:70005 al-writes:8
+            exists resource name:web-3 role:Secondary suspended:no write-ordering:flush
+            exists device name:web-3 volume:0 minor:3 disk:UpToDate size:1024 read:0 written:70005 al-writes:8
+            exists device name:web-3 volume:1 minor:4 disk:UpToDate size:1024 read:0 written:70005 al-writes:8
+            exists resource name:web-5 role:Secondary suspended:no write-ordering:flush
+            exists device name:web-5 volume:0 minor:5 disk:UpToDate size:1024 read:0 written:70005 al-writes:8
+            exists -
+            END
+            ;;
+            """;
+    private static final String POOLS = "'zpool list'*) printf 'tank\\t1.50G\\tONLINE\\n' ;;\n";
+
+    private final Exec exec = new Exec();
+    private final AtomicInteger commands = new AtomicInteger();
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    Path folder;
+
+    private static Call call() {
+        return Call.within(Duration.ofSeconds(20));
+    }
+
+    /** @param cases how a shell answers, by all words of a command */
+    private List<StorageView> found(String cases, Call call) throws IOException {
+        Path script = folder.resolve("tool");
+        Files.writeString(script, "#!/bin/sh\ncase \"$*\" in\n" + cases + "esac\n");
+        Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
+        return new StorageScanner(exec, List.of(script.toString()), folder.resolve("mirrors"))
+                .list(kind -> !kind.equals(Volume.SUBVOLUME), call);
+    }
+
+    private static StorageView of(String kind, List<StorageView> found) {
+        return found.stream().filter(one -> one.kind().equals(kind)).findFirst().orElseThrow();
+    }
+
+    @Test
+    void resourcesAreFoundUpOrNotAndSayWhetherTheyCouldTravel() throws Exception {
+        List<StorageView> found = found(RESOURCES + POOLS, call());
+        assertThat(found).extracting(StorageView::kind).containsExactly("drbd:", "mirror:", "zpool:");
+        assertThat(of("drbd:", found).found())
+                .containsExactly(
+                        new FoundView("drbd:web-1", 65496 << 10, "", "Secondary, UpToDate, Connected", ""),
+                        new FoundView(
+                                "drbd:web-2",
+                                1 << 20,
+                                "",
+                                "Primary, UpToDate, StandAlone",
+                                "the resource is in use on this appliance; unmount it, then run: drbdadm secondary web-2"),
+                        new FoundView(
+                                "drbd:web-3",
+                                1 << 20,
+                                "",
+                                "Secondary, UpToDate, StandAlone",
+                                "the resource has several volumes; expected exactly one"),
+                        new FoundView(
+                                "drbd:web-4",
+                                0,
+                                "",
+                                "down",
+                                "the resource is down, so its size is unknown; run: drbdadm up web-4"),
+                        new FoundView(
+                                "drbd:web-5",
+                                1 << 20,
+                                "",
+                                "Secondary, UpToDate, StandAlone",
+                                "the replicas are out of sync or disconnected; run: drbdadm adjust web-5"));
+        assertThat(of("zpool:", found).found())
+                .extracting(FoundView::name, FoundView::bytes, FoundView::state)
+                .containsExactly(tuple("zpool:tank", 3L << 29, "online"));
+    }
+
+    @Test
+    void oneThatHangsSaysSoAndHidesNoOther() throws Exception {
+        List<StorageView> found =
+                found("'drbdadm sh-resources') sleep 1000 ;;\n" + POOLS, Call.within(Duration.ofSeconds(3)));
+        // which of them says so depends on how long the machine takes to end it
+        assertThat(of("drbd:", found).trouble())
+                .containsPattern("timed out while running .*drbdadm sh-resources|timed out.* grep drbd");
+        assertThat(of("zpool:", found).found()).hasSize(1);
+    }
+
+    @Test
+    void garbageAndErrorsAreShown() throws Exception {
+        List<StorageView> found = found(
+                "'drbdadm sh-resources') echo 'segfault at 0' ;;\n'zpool list'*) echo 'tank is fine' ;;\n", call());
+        assertThat(of("drbd:", found).trouble()).contains("\"segfault at 0\"; expected the name of a resource");
+        assertThat(of("zpool:", found).trouble()).contains("\"tank is fine\"; expected a name, a size");
+        found = found("""
+                'drbdadm sh-resources') echo 'r0.res:1: Parse error' >&2; exit 10 ;;
+                'zpool list'*) echo 'no pools available' ;;
+                """, call());
+        assertThat(of("drbd:", found).trouble()).contains("exited with 10: r0.res:1: Parse error");
+        assertThat(of("zpool:", found)).isEqualTo(new StorageView("zpool:", List.of(), ""));
+        found = found("'drbdadm sh-resources') echo r0 ;;\n'drbdsetup'*) echo 'exists device disk' ;;\n", call());
+        assertThat(of("drbd:", found).found()).extracting(FoundView::state).containsExactly("down");
+    }
+
+    @Test
+    void mirrorsAreFoundByTheirRecords() throws Exception {
+        Volume volume = new Volume(
+                "tank", 16 << 20, Volume.FileSystem.XFS, Volume.Mode.SYNCHRONOUS, Volume.LinkLoss.SOLO, 7900, Map.of());
+        Path records = folder.resolve("mirrors").resolve("g1");
+        new RecordFile("g1", "tank", records).save(MirrorRecord.fresh("g1", volume));
+        assertThat(of("mirror:", found("", call())).found())
+                .containsExactly(new FoundView("mirror:g1/tank", 16 << 20, "xfs", "idle, new", ""));
+        Files.writeString(records.resolve("tank.json"), "{");
+        assertThat(of("mirror:", found("", call())).trouble()).contains("the record of volume tank");
+    }
+
+    @Test
+    @HostTest
+    void subvolumesAreFoundWhereTheyAreMountedAndSnapshotsAreNot() throws Exception {
+        assumeTrue("root".equals(System.getProperty("user.name")), "needs root to mount");
+        assumeTrue(Exec.find("mkfs.btrfs").isPresent(), "needs btrfs-progs");
+        KernelSupport.assume(Files.readString(Path.of("/proc/filesystems")).contains("btrfs"), "btrfs");
+        Path image = folder.resolve("img");
+        try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
+            file.setLength(256 << 20);
+        }
+        Path pool = Files.createDirectory(folder.resolve("pool"));
+        Path home = Files.createDirectory(folder.resolve("home"));
+        exec.need(call(), "mkfs.btrfs", "-q", image.toString());
+        exec.need(call(), "mount", "-o", "loop", image.toString(), pool.toString());
+        try {
+            Files.createDirectory(pool.resolve("plain"));
+            for (String each : List.of("@home", "plain/vm", "@home/bob", "line\nfeed", "@home/bob/inner")) {
+                exec.need(
+                        call(),
+                        "btrfs",
+                        "subvolume",
+                        "create",
+                        pool.resolve(each).toString());
+            }
+            String kept = pool.resolve("vm.kept-1").toString();
+            exec.need(
+                    call(),
+                    "btrfs",
+                    "subvolume",
+                    "snapshot",
+                    "-r",
+                    pool.resolve("plain/vm").toString(),
+                    kept);
+            assertThat(subvolumes(pool)).containsExactly("/pool/@home", "/pool/plain/vm");
+
+            Mounts.unmount(exec, pool, call());
+            exec.need(call(), "mount", "-o", "loop,subvol=@home", image.toString(), home.toString());
+            assertThat(subvolumes(home)).containsExactly("/home/bob");
+
+            int forOne = commands.getAndSet(0);
+            String many = "seq -f \"$0/user-%g\" 1000 | xargs -n 1 btrfs -q subvolume create";
+            exec.need(Call.within(Duration.ofMinutes(2)), "sh", "-c", many, home.toString());
+            assertThat(subvolumes(home)).hasSize(1001);
+            assertThat(commands).as("commands, however many there are").hasValueLessThanOrEqualTo(forOne);
+        } finally {
+            Mounts.unmount(exec, home, call());
+            Mounts.unmount(exec, pool, call());
+        }
+    }
+
+    /** Below the test's folder: the host may have others. */
+    private List<String> subvolumes(Path point) {
+        Exec counted = new Exec(argv -> {
+            commands.incrementAndGet();
+            return argv;
+        });
+        List<StorageView> found = new StorageScanner(counted, folder).list(Volume.SUBVOLUME::equals, call());
+        assertThat(found).extracting(StorageView::trouble).containsExactly("");
+        return found.get(0).found().stream()
+                .map(one -> one.name().substring(Volume.SUBVOLUME.length()))
+                .filter(name -> name.startsWith(point.toString()))
+                .map(name -> name.substring(folder.toString().length()))
+                .sorted()
+                .toList();
+    }
+}

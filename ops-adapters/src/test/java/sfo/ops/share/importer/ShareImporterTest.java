@@ -1,0 +1,296 @@
+package sfo.ops.share.importer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import sfo.ops.api.Call;
+import sfo.ops.exec.Exec;
+import sfo.ops.share.nfs.NfsConf;
+import sfo.ops.share.smb.SmbConf;
+import sfo.protocol.control.Import;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Share;
+import sfo.protocol.model.Share.Protocol;
+import sfo.protocol.plan.Resource;
+import sfo.testing.HostTest;
+
+/** Settings as they are found on servers that were set up by hand over the years. */
+@Timeout(20)
+class ShareImporterTest {
+    @TempDir
+    Path folder;
+
+    @Test
+    void exportsAreReadWithWhoMayDoWhat() throws Exception {
+        List<Import.Item> items = old("exports");
+        assertThat(found(items))
+                .extracting(Import.Found::path)
+                .containsExactly(
+                        "/srv/projects",
+                        "/srv/build",
+                        "/srv/old scans",
+                        "/srv/scans 2",
+                        "/srv/media/film",
+                        "/srv/two",
+                        "/srv/world",
+                        "/home");
+        assertThat(found(items))
+                .allSatisfy(share -> assertThat(share.protocol()).isEqualTo(Protocol.NFS))
+                .extracting(Import.Found::readOnly)
+                .containsExactly(false, false, true, true, true, false, true, false);
+        assertThat(share(items, "/srv/projects").clients()).containsExactly("10.0.0.0/24", "10.1.0.7");
+        assertThat(share(items, "/srv/projects").lost()).isEmpty();
+        assertThat(share(items, "/srv/build").options()).isEqualTo(Map.of("Squash", "No_Root_Squash"));
+        assertThat(share(items, "/srv/build").lost()).containsExactly("client build.example.com");
+        assertThat(share(items, "/srv/old scans").options())
+                .isEqualTo(Map.of(
+                        "PrivilegedPort",
+                        "true",
+                        "Squash",
+                        "All_Squash",
+                        "Anonymous_Uid",
+                        "1001",
+                        "Anonymous_Gid",
+                        "100"));
+        assertThat(share(items, "/srv/media/film").lost()).containsExactly("async", "crossmnt");
+        assertThat(share(items, "/srv/two").clients()).containsExactly("10.0.0.1", "10.0.0.2");
+        assertThat(share(items, "/srv/world").clients()).isEmpty();
+    }
+
+    @Test
+    void anExportThatWouldLetInMoreThanBeforeIsSkippedWithItsReason() throws Exception {
+        Map<String, String> why = skipped(old("exports"));
+        assertThat(why.keySet())
+                .containsExactlyInAnyOrder("/srv/both", "/srv/blank", "/srv/byname", "/srv/secret", "relative");
+        assertThat(why.get("/srv/both")).contains("10.0.0.0/24", "same access options as \"*\"");
+        assertThat(why.get("/srv/blank"))
+                .as("the blank lets everyone write")
+                .contains("client \"*\"", "same access options as \"10.0.0.9\"");
+        assertThat(why.get("/srv/byname")).contains("*.example.com @trusted", "names are not resolved");
+        assertThat(why.get("/srv/secret")).contains("sec=krb5p", "does not support Kerberos");
+    }
+
+    @Test
+    void ganeshasExportsInheritAndAreNamedByTheirPseudoPath() throws Exception {
+        List<Import.Item> items = old("ganesha.conf");
+        assertThat(found(items)).extracting(Import.Found::name).containsExactly("/export/vm", "/limited");
+        Import.Found images = share(items, "/srv/vm images");
+        assertThat(images.options()).isEqualTo(Map.of("Squash", "No_Root_Squash", "Protocols", "4"));
+        assertThat(images.readOnly()).isFalse();
+        assertThat(images.clients()).isEmpty();
+        assertThat(images.lost()).containsExactly("transports = TCP");
+        Import.Found limited = share(items, "/srv/limited");
+        assertThat(limited.clients()).containsExactly("10.0.0.0/24", "10.1.0.7", "127.0.0.1");
+        assertThat(limited.readOnly()).isTrue();
+        assertThat(limited.options()).isEqualTo(Map.of("PrivilegedPort", "true"));
+
+        Map<String, String> why = skipped(items);
+        assertThat(why.get("/srv/ceph")).contains("CEPH");
+        assertThat(why.get("/srv/but-one")).contains("cannot exclude individual clients");
+        assertThat(why.get("/srv/nobody")).contains("RO or RW");
+        assertThat(why).containsKey("NFS_CORE_PARAM, LOG");
+    }
+
+    @Test
+    void whatTheGroupsOwnServersAreToldIsReadBackAsItWas() throws Exception {
+        List<Import.Item> items = ShareImporter.read(resource("/sfo/ops/share/ganesha.conf"), new Exec(), call());
+        assertThat(found(items)).extracting(Import.Found::name).containsExactly("/home", "/limited");
+    }
+
+    @Test
+    @HostTest
+    void smbConfIsReadAsSambaUnderstandsIt() throws Exception {
+        assumeTrue(Exec.find("testparm").isPresent(), "testparm: apt-get install samba-common-bin");
+        List<Import.Item> items = old("smb.conf");
+        assertThat(found(items))
+                .extracting(Import.Found::name)
+                .containsExactlyInAnyOrder("docs", "open", "domain", "old docs");
+        Import.Found docs = share(items, "/srv/docs");
+        assertThat(docs.readOnly()).isFalse();
+        assertThat(docs.guest()).isFalse();
+        assertThat(docs.clients()).containsExactly("127.0.0.0/8", "10.0.0.0/24");
+        assertThat(docs.options())
+                .as("with what [global] says of all shares")
+                .isEqualTo(Map.of(
+                        "comment",
+                        "Letters & more",
+                        "create mask",
+                        "0660",
+                        "smb encrypt",
+                        "required",
+                        "valid users",
+                        "@staff bob"));
+        assertThat(docs.lost()).containsExactly("recycle:keeptree = yes", "vfs objects = recycle");
+        assertThat(share(items, "/srv/domain").options()).containsEntry("valid users", "OFFICE\\bob");
+        Import.Found open = share(items, "/srv/open");
+        assertThat(open.guest()).isTrue();
+        assertThat(open.readOnly()).isTrue();
+        assertThat(open.clients()).as("the global list still applies").isEqualTo(docs.clients());
+
+        Map<String, String> why = skipped(items);
+        assertThat(why.get("[homes]")).contains("homes");
+        assertThat(why.get("[printers]")).contains("printers");
+        assertThat(why.get("[mine]")).contains("/srv/users/%U");
+        assertThat(why.get("[macro]")).contains("valid users", "%S");
+        assertThat(why.get("[but-one]")).contains("EXCEPT");
+        assertThat(why.get("[off]")).contains("an enabled share");
+        assertThat(why.get("[global]")).contains("workgroup").doesNotContain("create mask");
+        assertThat(why).containsKey("unknown parameter \"colour\"");
+    }
+
+    /** One that could not be served would keep out all others that are imported with it. */
+    @Test
+    void whatIsTakenCanBeServed() throws Exception {
+        Map<String, String> mounts = Map.of("tank", "/sfo/tank");
+        List<Import.Item> exports = new ArrayList<>(old("exports"));
+        exports.addAll(old("ganesha.conf"));
+        assertThat(NfsConf.render(new Resource.NfsServer("office", shares(exports), mounts, "/sfo/tank/.sfo")))
+                .contains("/sfo/tank/srv/old scans", "No_Root_Squash", "PrivilegedPort = true");
+        if (Exec.find("testparm").isPresent()) {
+            List<Share> shares = shares(old("smb.conf"));
+            assertThat(SmbConf.render(new Resource.SmbServer("office", shares, mounts, "/sfo/tank/.sfo"), folder))
+                    .contains("valid users = @staff bob");
+        }
+    }
+
+    private static List<Share> shares(List<Import.Item> items) {
+        List<Share> shares = new ArrayList<>();
+        for (Import.Found one : found(items)) {
+            int id = shares.size() + 1;
+            String path = one.path().substring(1);
+            shares.add(new Share(
+                    "s" + id,
+                    one.protocol(),
+                    "tank",
+                    path,
+                    one.readOnly(),
+                    one.guest(),
+                    one.clients(),
+                    id,
+                    one.options()));
+        }
+        return shares;
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            hello                                       | smb.conf ([NAME]
+            <project name="x">${y}</project>            | EXPORT { ... }
+            EXPORT { Path = /srv; FSAL { Name = VFS; }  | a } for each {; block export is not closed
+            EXPORT { Path = "/srv                       | a closing quote
+            EXPORT { Path = /srv; } }                   | a { before each }
+            """)
+    void aBrokenFileIsNamedWithWhatWasExpected(String text, String expected) {
+        assertThatThrownBy(() -> read(text)).isInstanceOf(Invalid.class).hasMessageContainingAll("file \"", expected);
+    }
+
+    @Test
+    void aFileThatIsMissingOrTooLongIsSaidSo() throws Exception {
+        assertThatThrownBy(() -> ShareImporter.read(folder.resolve("no"), new Exec(), call()))
+                .isInstanceOf(Invalid.class)
+                .hasMessageContaining("an existing file");
+        assertThatThrownBy(() -> read("#".repeat(600_000)))
+                .isInstanceOf(Invalid.class)
+                .hasMessageContaining("512 KiB");
+        assertThat(skipped(read("# none yet\n"))).containsValue("the file is empty or contains only comments");
+    }
+
+    @Test
+    void aCutOffExportIsSkippedAndOthersAreTaken() throws Exception {
+        List<Import.Item> items = read("/srv/a *(ro)\n/srv/b 10.0.0.0/24(rw,sy");
+        assertThat(found(items)).extracting(Import.Found::path).containsExactly("/srv/a");
+        assertThat(skipped(items).get("/srv/b")).contains("CLIENT(OPTION,...)");
+        assertThat(found(read("/srv/a *(ro) \\"))).hasSize(1);
+    }
+
+    @Test
+    void thousandsOfExportsAndNoiseTakeNoTime() throws Exception {
+        String many = IntStream.range(0, 5000)
+                .mapToObj(i -> "/srv/projects/" + i + " 10.0.0.0/24(rw,sync,no_subtree_check)\n")
+                .collect(Collectors.joining());
+        assertThat(found(read(many))).hasSize(5000);
+        for (String noise : List.of("\\", "\"", "(", "{}", "{", "a{b=c;}", "b=c;", "\n", "/", "%x ", "'", ",")) {
+            for (String kind : List.of("/srv ", "EXPORT {", "EXPORT { Path = /a; ")) {
+                assertThat(readOrRefused(kind + noise.repeat(100_000 / noise.length())))
+                        .hasSizeLessThan(2);
+            }
+        }
+        long seed = System.nanoTime() & 0xffff;
+        byte[] bytes = new byte[100_000];
+        new Random(seed).nextBytes(bytes);
+        for (String kind : List.of("/srv ", "EXPORT {")) {
+            String text = kind + new String(bytes, StandardCharsets.ISO_8859_1).replace('[', ' ');
+            // a short line that begins with a path is an export as good as any
+            long paths = Pattern.compile("(?m)^[\\s\\x1c-\\x1f\"]*/")
+                    .matcher(text)
+                    .results()
+                    .count();
+            assertThat(readOrRefused(text)).as("seed %d", seed).hasSizeLessThanOrEqualTo((int) paths);
+        }
+    }
+
+    private List<Import.Found> readOrRefused(String text) throws Exception {
+        try {
+            return found(read(text));
+        } catch (Invalid refused) {
+            assertThat(refused).hasMessageContaining("expected");
+            return List.of();
+        }
+    }
+
+    private List<Import.Item> read(String text) throws Exception {
+        return ShareImporter.read(Files.writeString(folder.resolve("settings"), text), new Exec(), call());
+    }
+
+    private static List<Import.Item> old(String name) throws Exception {
+        return ShareImporter.read(resource("old/" + name), new Exec(), call());
+    }
+
+    private static Path resource(String name) throws Exception {
+        return Path.of(Objects.requireNonNull(ShareImporterTest.class.getResource(name), name)
+                .toURI());
+    }
+
+    private static Call call() {
+        return Call.within(Duration.ofSeconds(10));
+    }
+
+    private static List<Import.Found> found(List<Import.Item> items) {
+        return items.stream()
+                .filter(Import.Found.class::isInstance)
+                .map(Import.Found.class::cast)
+                .toList();
+    }
+
+    private static Import.Found share(List<Import.Item> items, String path) {
+        return found(items).stream()
+                .filter(share -> share.path().equals(path))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private static Map<String, String> skipped(List<Import.Item> items) {
+        return items.stream()
+                .filter(Import.Skipped.class::isInstance)
+                .map(Import.Skipped.class::cast)
+                .collect(Collectors.toMap(Import.Skipped::what, Import.Skipped::why));
+    }
+}

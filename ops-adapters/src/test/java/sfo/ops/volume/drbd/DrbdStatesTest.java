@@ -1,0 +1,166 @@
+package sfo.ops.volume.drbd;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Volume;
+
+/** On what DRBD 8.4.11 said, by utilities 9.22, while two machines went through these states. */
+class DrbdStatesTest {
+    private static final Instant SINCE = Instant.parse("2026-12-18T03:00:00Z");
+    private static final Volume VOLUME = new Volume(
+            "tank",
+            60 << 20,
+            Volume.FileSystem.EXT4,
+            Volume.Mode.SYNCHRONOUS,
+            Volume.LinkLoss.SOLO,
+            7900,
+            Map.of("a", "drbd:r0", "b", "drbd:r0"));
+
+    private static final String PRIMARY =
+            said("Primary", "Connected role:Secondary", "UpToDate", "Established", "UpToDate", 0);
+    private static final String REPLICA =
+            said("Secondary", "Connected role:Primary", "UpToDate", "Established", "UpToDate", 0);
+    private static final String EQUAL =
+            said("Secondary", "Connected role:Secondary", "UpToDate", "Established", "UpToDate", 0);
+    private static final String PEER_GONE =
+            said("Secondary", "Connecting role:Unknown", "UpToDate", "Off", "DUnknown", 0);
+    private static final String ALONE = said("Primary", "Connecting role:Unknown", "UpToDate", "Off", "DUnknown", 40);
+    private static final String SOURCE =
+            said("Primary", "Connected role:Secondary", "UpToDate", "SyncSource", "Inconsistent", 62624);
+    private static final String TARGET =
+            said("Secondary", "Connected role:Primary", "Inconsistent", "SyncTarget", "UpToDate", 63764);
+    private static final String CUT_OFF =
+            said("Secondary", "Connecting role:Unknown", "Inconsistent", "Off", "DUnknown", 58976);
+    private static final String SPLIT = said("Secondary", "StandAlone role:Unknown", "UpToDate", "Off", "DUnknown", 40);
+    private static final String SPLIT_PRIMARY =
+            said("Primary", "StandAlone role:Unknown", "UpToDate", "Off", "DUnknown", 40);
+
+    /** All that differs between them; the rest is as it was said. */
+    private static String said(
+            String role, String connection, String disk, String replication, String peerDisk, int outOfSync) {
+        return """
+                exists resource name:r0 role:%s suspended:no write-ordering:flush
+                exists connection name:r0 peer-node-id:0 conn-name:peer connection:%s congested:no
+                exists device name:r0 volume:0 minor:0 disk:%s size:65496 read:0 written:70005 al-writes:8 bm-writes:0 upper-pending:0 lower-pending:0 al-suspended:no blocked:no
+                exists peer-device name:r0 peer-node-id:0 conn-name:peer volume:0 replication:%s peer-disk:%s resync-suspended:no received:320 sent:0 out-of-sync:%d pending:0 unacked:0
+                exists -
+                """.formatted(role, connection, disk, replication, peerDisk, outOfSync);
+    }
+
+    private static MirrorState state(Role role, Sync sync, String said, boolean alone) {
+        MirrorRecord record = MirrorRecord.fresh("g1", VOLUME)
+                .under(new Claim(3, "a", "0123456789"))
+                .linked("session", "", Optional.empty())
+                .as(role, sync, SINCE);
+        return DrbdStates.of(record, DrbdStatus.parse(said), alone);
+    }
+
+    private static void assertIs(MirrorState state, Role role, Sync sync) {
+        assertThat(state.role()).isEqualTo(role);
+        assertThat(state.sync()).isEqualTo(sync);
+        assertThat(state.since()).contains(SINCE);
+    }
+
+    private static Optional<String> unfit(String said, boolean ours, boolean alone) {
+        return DrbdStates.unfit("r0", DrbdStatus.parse(said).orElseThrow(), ours, alone);
+    }
+
+    @Test
+    void whatWouldLoseWritesBecomesNoVolume() {
+        assertThat(unfit(EQUAL, false, false)).isEmpty();
+        assertThat(unfit(PRIMARY, true, false)).isEmpty();
+        assertThat(unfit(PRIMARY, false, false))
+                .hasValueSatisfying(why -> assertThat(why).contains("is already primary", "drbdadm secondary r0"));
+        assertThat(unfit(SPLIT, false, true))
+                .hasValueSatisfying(why ->
+                        assertThat(why).contains("has local writes", "drbdadm adjust r0", "--discard-my-data r0"));
+        String made = said("Secondary", "Connected role:Secondary", "Inconsistent", "Established", "Inconsistent", 0);
+        assertThat(unfit(made, true, false))
+                .hasValueSatisfying(why ->
+                        assertThat(why).contains("Inconsistent on both appliances", "drbdadm primary --force r0"));
+    }
+
+    @Test
+    void bothSidesOfAMirrorThatIsWell() {
+        assertIs(state(Role.PRIMARY, Sync.REPLICATING, PRIMARY, false), Role.PRIMARY, Sync.REPLICATING);
+        assertIs(state(Role.SECONDARY, Sync.REPLICATING, REPLICA, false), Role.SECONDARY, Sync.REPLICATING);
+    }
+
+    @Test
+    void aReplicaThatLostItsPrimary() {
+        assertIs(state(Role.SECONDARY, Sync.REPLICATING, PEER_GONE, false), Role.SECONDARY, Sync.LOST);
+    }
+
+    @Test
+    void aPrimaryAloneSaysHowMuchTheOtherLacks() {
+        MirrorState alone = state(Role.PRIMARY, Sync.REPLICATING, ALONE, false);
+        assertIs(alone, Role.PRIMARY, Sync.SOLO);
+        assertThat(alone.bytesBehind()).isEqualTo(40 << 10);
+    }
+
+    @Test
+    void aResynchronisationFromBothSides() {
+        assertIs(state(Role.PRIMARY, Sync.SOLO, SOURCE, false), Role.PRIMARY, Sync.SYNCING);
+        assertIs(state(Role.SECONDARY, Sync.LOST, TARGET, false), Role.SECONDARY, Sync.INCONSISTENT);
+    }
+
+    @Test
+    void oneThatWasCutOffIsInconsistentAndSaysWhatEndsThat() {
+        MirrorState state = state(Role.SECONDARY, Sync.LOST, CUT_OFF, false);
+        assertIs(state, Role.SECONDARY, Sync.INCONSISTENT);
+        assertThat(state.detail()).contains("drbdadm connect r0");
+    }
+
+    @Test
+    void aSplitBrainIsNamedOnBothSidesWithTheCommandsThatMendIt() {
+        MirrorState replica = state(Role.SECONDARY, Sync.LOST, SPLIT, false);
+        assertIs(replica, Role.SECONDARY, Sync.FAILED);
+        assertThat(replica.detail()).contains("split brain", "drbdadm connect --discard-my-data r0");
+        MirrorState primary = state(Role.PRIMARY, Sync.SOLO, SPLIT_PRIMARY, false);
+        assertIs(primary, Role.PRIMARY, Sync.SOLO);
+        assertThat(primary.detail()).contains("split brain");
+    }
+
+    @Test
+    void anOutdatedReplicaIsNeverTakenForOneInSync() {
+        assertIs(
+                state(Role.SECONDARY, Sync.LOST, PEER_GONE.replace("disk:UpToDate", "disk:Outdated"), false),
+                Role.SECONDARY,
+                Sync.OUTDATED);
+    }
+
+    @Test
+    void whatEndedAsPrimaryTellsWhetherItWasAlone() {
+        assertIs(state(Role.PRIMARY, Sync.REPLICATING, "exists -\n", false), Role.IDLE, Sync.LOST);
+        assertIs(state(Role.PRIMARY, Sync.REPLICATING, "exists -\n", true), Role.IDLE, Sync.SOLO);
+        assertIs(state(Role.PRIMARY, Sync.REPLICATING, PEER_GONE, true), Role.IDLE, Sync.SOLO);
+    }
+
+    @Test
+    void equalSidesWithoutAPrimaryAreReadyForAHandOver() {
+        assertIs(state(Role.IDLE, Sync.CLEAN, EQUAL, false), Role.IDLE, Sync.CLEAN);
+    }
+
+    @Test
+    void aPrimaryThatTheAgentDidNotMakeIsNoHealthyOne() {
+        MirrorState state = state(Role.SECONDARY, Sync.LOST, ALONE, false);
+        assertIs(state, Role.PRIMARY, Sync.FAILED);
+        assertThat(state.detail()).contains("drbdadm secondary r0");
+    }
+
+    @Test
+    void aLostDiskIsSaid() {
+        String diskless = PRIMARY.replace(" disk:UpToDate", " disk:Diskless");
+        assertThat(state(Role.PRIMARY, Sync.REPLICATING, diskless, false).detail())
+                .contains("Diskless", "drbdadm attach r0");
+    }
+}

@@ -1,0 +1,133 @@
+package sfo.ops.volume.qemu;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static sfo.ops.volume.qemu.MirrorRig.GROUP;
+import static sfo.ops.volume.qemu.MirrorRig.call;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.Locale;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.Backing;
+import sfo.ops.volume.fs.FileSystemCheck;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.Volume;
+import sfo.protocol.plan.Resource;
+import sfo.testing.HostTest;
+
+/** Volumes without a recorded identity, damaged replicas, failed file systems and a QEMU without FUSE. */
+@HostTest
+@Timeout(120)
+class DamagedStorageTest {
+    private final MirrorRig rig;
+    private final Claim claim = MirrorRig.claim(1, "a");
+
+    DamagedStorageTest() throws Exception {
+        rig = new MirrorRig();
+    }
+
+    @AfterEach
+    void end() throws Exception {
+        rig.end();
+    }
+
+    private Volume formatted(Volume.FileSystem type) throws Exception {
+        Volume volume = rig.a.volume(type);
+        rig.a.mirror.create(GROUP, volume, call());
+        rig.a.promote(volume, claim);
+        rig.a.mirror.format(GROUP, volume, call());
+        return volume;
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"EXT4", "XFS", "BTRFS"})
+    void volumeOfTheFirstReleaseGainsAnIdentityOnlyFromItsOwnDisk(Volume.FileSystem type) throws Exception {
+        Volume volume = formatted(type);
+        rig.a.demote(volume, claim);
+        Path identity = rig.a.mirror.records().resolve("g1/v1.identity");
+        String recorded = Files.readString(identity);
+        Files.delete(identity);
+        Path image = rig.image("a");
+        Path own = Files.move(image, rig.folder.resolve("own"));
+        new Backing(image, volume).make();
+        rig.exec.need(call(), "mkfs." + type.name().toLowerCase(Locale.ROOT), "-q", image.toString());
+        assertThatThrownBy(() -> rig.a.promote(volume, claim)).hasMessageContaining("is not the disk");
+        assertThat(identity).doesNotExist();
+
+        Files.move(own, image, StandardCopyOption.REPLACE_EXISTING);
+        rig.a.promote(volume, claim);
+        assertThat(identity).hasContent(recorded);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            value = {
+                "EXT4 | debugfs -w -R 'sif data links_count 9' $0 | e2fsck -fn $0",
+                "XFS | xfs_db -x -c 'path /data' -c 'write core.nlinkv2 9' $0 | xfs_repair -n $0"
+            })
+    void damagedReplicaIsRepaired(Volume.FileSystem type, String damage, String verify) throws Exception {
+        Volume volume = formatted(type);
+        String disk = rig.a.mirror.disk(GROUP, "v1").toString();
+        rig.exec.need(call(), "sh", "-c", damage, disk);
+        assertThat(rig.exec.run(call(), "sh", "-c", verify, disk).ok()).isFalse();
+        check(volume);
+        assertThat(rig.exec.run(call(), "sh", "-c", verify, disk).ok()).isTrue();
+    }
+
+    @Test
+    void damagedBtrfsIsRefused() throws Exception {
+        Volume volume = formatted(Volume.FileSystem.BTRFS);
+        check(volume);
+        rig.exec.need(
+                call(),
+                "dd",
+                "if=/dev/zero",
+                "of=" + rig.a.mirror.disk(GROUP, "v1"),
+                "bs=1M",
+                "seek=20",
+                "count=20",
+                "conv=notrunc");
+        assertThatThrownBy(() -> check(volume)).hasMessageContaining("--skip fsck:v1");
+    }
+
+    private void check(Volume volume) throws Exception {
+        new FileSystemCheck(rig.exec, (group, v) -> rig.a.mirror.disk(group, v.name()), rig.a.run)
+                .apply(new Resource.CheckedFileSystem(GROUP, volume), call());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "EXT4, 'mount -o remount,errors=remount-ro $0; echo test >/sys/fs/ext4/$(basename $(findmnt -no SOURCE $0))/trigger_fs_error'",
+        "EXT4, xfs_io -x -c shutdown $0",
+        "XFS, xfs_io -x -c shutdown $0"
+    })
+    void failedFileSystemIsNoticedAndMountedAgain(Volume.FileSystem type, String failure) throws Exception {
+        Volume volume = formatted(type);
+        rig.a.mount(volume, claim);
+        Resource.MountedVolume mounted = rig.a.mounted(volume, claim);
+        rig.exec.need(call(), "sh", "-ec", failure, rig.a.point().toString());
+        assertThat(rig.a.mount.holds(mounted, rig.a.mount.inspect(mounted, call())))
+                .isFalse();
+        rig.a.mount(volume, claim);
+        assertThat(Files.writeString(rig.a.point().resolve("data/letter"), "kept"))
+                .hasContent("kept");
+    }
+
+    @Test
+    void qemuWithoutTheFuseExportIsReported() {
+        assertThat(new FuseExport(rig.exec).lack()).isEmpty();
+        Exec withoutFuse = new Exec(argv -> List.of("sh", "-c", "qemu-storage-daemon --help | grep -iv fuse"));
+        assertThat(new FuseExport(withoutFuse).lack()).isPresent();
+    }
+}

@@ -1,0 +1,150 @@
+package sfo.ops.volume.qemu;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import sfo.ops.api.Call;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.nbd.GenericNetlink;
+import sfo.ops.volume.nbd.KernelSocket;
+import sfo.ops.volume.nbd.NbdDevices;
+import sfo.testing.HostTest;
+
+/** On what kernel 6.1 shows of its NBD devices; {@code vm-testbed mirror} has real ones. */
+@Timeout(60)
+class NbdDevicesTest {
+    private static final Path OURS = Path.of("/run/sfo/mirror/mirror/g1.tank/nbd");
+    private static final int KNOWS_FLUSHES = 1 << 2;
+    private static final int KNOWS_DURABLE_WRITES = 1 << 3;
+
+    @TempDir
+    Path folder;
+
+    private NbdDevices devices;
+
+    @BeforeEach
+    void kernel() throws IOException {
+        for (String device : List.of("loop0", "nbd0", "nbd1", "nbd12", "vda")) {
+            Files.createDirectories(folder.resolve("block").resolve(device));
+        }
+        Files.writeString(folder.resolve("block/nbd1/backend"), "sfo:/run/sfo/mirror/mirror/g1.tank2/nbd\n");
+        Files.writeString(folder.resolve("block/nbd12/backend"), "sfo:" + OURS + "\n");
+        devices = new NbdDevices(folder.resolve("block"), folder.resolve("unix"));
+    }
+
+    private void sockets(String... states) throws IOException {
+        StringBuilder text = new StringBuilder("Num       RefCount Protocol Flags    Type St Inode Path\n");
+        for (String state : states) {
+            text.append("00000000a0a5c639: 00000002 00000000 00010000 0001 ")
+                    .append(state)
+                    .append('\n');
+        }
+        Files.writeString(folder.resolve("unix"), text);
+    }
+
+    @Test
+    void aDeviceIsKnownByTheSocketBehindIt() {
+        assertThat(devices.of(OURS)).contains(Path.of("/dev/nbd12"));
+        assertThat(devices.of(Path.of("/run/sfo/mirror/mirror/g1.other/nbd"))).isEmpty();
+        assertThat(new NbdDevices(folder.resolve("none"), folder).of(OURS)).isEmpty();
+    }
+
+    @Test
+    void aDeviceWhoseServerIsGoneOrWasStartedAnewIsNotConnected() throws Exception {
+        sockets("01 19821 " + OURS, "03 19822 " + OURS, "03 19823");
+        assertThat(devices.isConnected(OURS)).isTrue();
+        assertThat(devices.isConnected(Path.of("/run/sfo/mirror/mirror/g1.other/nbd")))
+                .isFalse();
+        sockets("01 19821 " + OURS, "03 19822 " + OURS + "2", "03 19823");
+        assertThat(devices.isConnected(OURS)).isFalse();
+    }
+
+    /** Such as nbd-client's, which names nothing behind it. */
+    @Test
+    void aDeviceThatSomebodyElseMadeIsNoneOfOurs() throws Exception {
+        sockets();
+        assertThat(devices.isDead("/dev/nbd12")).isTrue();
+        for (String backend : List.of("\n", OURS + "\n", "pool/image\n")) {
+            Files.writeString(folder.resolve("block/nbd12/backend"), backend);
+            assertThat(devices.of(OURS)).isEmpty();
+            assertThat(devices.isDead("/dev/nbd12")).isFalse();
+        }
+        assertThat(devices.isDead("/dev/nbd0")).isFalse();
+        assertThat(devices.isDead("/dev/vda")).isFalse();
+    }
+
+    @Test
+    void aSocketWhoseNameIsNoTextIsInNobodysWay() throws Exception {
+        sockets("03 19822 " + OURS);
+        byte[] strange = "0: 00000002 00000000 00010000 0001 03 1 @rv\u00ff\n".getBytes(StandardCharsets.ISO_8859_1);
+        Files.write(folder.resolve("unix"), strange, StandardOpenOption.APPEND);
+        assertThat(devices.isConnected(OURS)).isTrue();
+    }
+
+    @Test
+    void theKernelAnswersForItsModulesAlone() throws Exception {
+        assertThat(GenericNetlink.family("nlctrl")).hasValue(16);
+        assertThat(GenericNetlink.family("no-such")).isEmpty();
+        assertThatThrownBy(() -> GenericNetlink.command(16, 99, new GenericNetlink.Attributes(), 1))
+                .isInstanceOf(GenericNetlink.Refused.class);
+    }
+
+    @Test
+    void whatACommandIsToldEndsAtMultiplesOfFour() {
+        byte[] told = new GenericNetlink.Attributes()
+                .text(10, "ab")
+                .nested(7, new GenericNetlink.Attributes().number(1, 5))
+                .bytes();
+        ByteBuffer expected = ByteBuffer.allocate(20).order(ByteOrder.nativeOrder());
+        expected.putShort((short) 7).putShort((short) 10).put(new byte[] {'a', 'b', 0, 0});
+        expected.putShort((short) 12).putShort((short) 7);
+        expected.putShort((short) 8).putShort((short) 1).putInt(5);
+        assertThat(told).isEqualTo(expected.array());
+    }
+
+    /** Else an fsync would be acknowledged that is on no disk. */
+    @Test
+    @HostTest
+    void aCoreDaemonOffersFlushesAndDurableWrites() throws Exception {
+        assumeTrue(Exec.find(StorageDaemon.TOOL).isPresent(), "skipped: no " + StorageDaemon.TOOL);
+        Call call = Call.within(Duration.ofSeconds(30));
+        Path backing = Files.write(folder.resolve("backing"), new byte[1 << 20]);
+        Path socket = folder.resolve("nbd");
+        StorageDaemon daemon = new StorageDaemon(new Exec(), folder, "core", event -> {});
+        try {
+            daemon.start(CoreDaemon.arguments(backing, false, true, 1 << 20), call);
+            new CoreDaemon(daemon, new DaemonKeys(new sfo.config.load.Settings.Tls(folder, folder, folder), folder))
+                    .exportUnix(socket, call);
+            try (KernelSocket client = KernelSocket.unix(socket)) {
+                NbdDevices.Export export = NbdDevices.hello(client, CoreDaemon.NODE);
+                assertThat(export.bytes()).isEqualTo(1 << 20);
+                assertThat(export.flags() & KNOWS_FLUSHES).isNotZero();
+                assertThat(export.flags() & KNOWS_DURABLE_WRITES).isNotZero();
+            }
+            try (KernelSocket client = KernelSocket.unix(socket)) {
+                assertThatThrownBy(() -> NbdDevices.hello(client, "another")).hasMessageContaining("closed after 0");
+            }
+        } finally {
+            daemon.end(call);
+        }
+        // a process that has ended closes its sockets a moment later
+        await().untilAsserted(
+                        () -> assertThatThrownBy(() -> KernelSocket.unix(socket).close())
+                                .hasMessageContaining("cannot connect to " + socket));
+    }
+}

@@ -1,0 +1,177 @@
+package sfo.ops.volume.shared;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static sfo.ops.volume.qemu.MirrorRig.GROUP;
+import static sfo.ops.volume.qemu.MirrorRig.claim;
+
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import sfo.ops.api.Adapter;
+import sfo.ops.api.CommandsContract;
+import sfo.ops.volume.fs.FileSystemMount;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordFile;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Volume;
+import sfo.protocol.model.Volume.FileSystem;
+import sfo.protocol.plan.Facts;
+import sfo.protocol.plan.Resource.MountedVolume;
+import sfo.protocol.plan.Resource.PrimaryVolume;
+import sfo.testing.HostTest;
+
+/** Two appliances, a and b, reach one disk; each knows by itself whether it may mount it. */
+@Timeout(120)
+@ResourceLock("mounts")
+@HostTest
+class SharedDiskTest extends CommandsContract<PrimaryVolume> {
+    @TempDir
+    Path folder;
+
+    private Path device;
+    private Volume volume;
+    private SharedDisk a;
+    private SharedDisk b;
+
+    /** A volume on that disk, which a and b reach. */
+    static Volume on(Path disk) {
+        return new Volume(
+                "disk",
+                32 << 20,
+                FileSystem.EXT4,
+                Volume.Mode.SYNCHRONOUS,
+                Volume.LinkLoss.SOLO,
+                10810,
+                Map.of("a", Volume.SHARED + disk, "b", Volume.SHARED + disk));
+    }
+
+    @BeforeEach
+    void start() throws Exception {
+        device = folder.resolve("device");
+        try (RandomAccessFile file = new RandomAccessFile(device.toFile(), "rw")) {
+            file.setLength(32 << 20);
+        }
+        Path link = Files.createSymbolicLink(folder.resolve("by-id"), device);
+        volume = on(link);
+        a = new SharedDisk(folder.resolve("a"), "10.0.0.1", exec);
+        b = new SharedDisk(folder.resolve("b"), "10.0.0.2", exec);
+        a.create(GROUP, volume, call());
+        b.create(GROUP, volume, call());
+        exec.need(call(), "mkfs.ext4", "-q", device.toString());
+    }
+
+    @Override
+    protected Adapter<PrimaryVolume> adapter() {
+        return b.primary();
+    }
+
+    @Override
+    protected PrimaryVolume resource() {
+        return new PrimaryVolume(GROUP, volume, "b", claim(2, "b"));
+    }
+
+    /** What it does is one write; a former operation had left it under another claim. */
+    @Override
+    protected void halfApply() throws Exception {
+        adapter().apply(new PrimaryVolume(GROUP, volume, "b", claim(1, "b")), call());
+    }
+
+    /** As a boot does. */
+    @Override
+    protected void takeAway() throws Exception {
+        RecordFile file = new RecordFile(GROUP, "disk", folder.resolve("b").resolve(GROUP));
+        MirrorRecord last = file.need();
+        file.save(last.was(last.role(), last.sync(), last.since(), "an earlier boot"));
+        b = new SharedDisk(folder.resolve("b"), "10.0.0.2", exec);
+    }
+
+    private MirrorState state(SharedDisk of) throws Exception {
+        return of.state(GROUP, volume, call());
+    }
+
+    private static void assertIs(MirrorState state, Role role, Sync sync) {
+        assertThat(state.role()).isEqualTo(role);
+        assertThat(state.sync()).isEqualTo(sync);
+    }
+
+    @Test
+    void eachKnowsWhoServesItAndNobodyIsEverBehind() throws Exception {
+        PrimaryVolume mine = new PrimaryVolume(GROUP, volume, "a", claim(1, "a"));
+        Facts before = a.inspect(mine, call());
+        a.apply(mine, call());
+        a.format(GROUP, volume, call());
+        b.targetSynced(GROUP, volume, claim(1, "a"), state(a).link(), call());
+        assertIs(state(a), Role.PRIMARY, Sync.REPLICATING);
+        assertIs(state(b), Role.SECONDARY, Sync.REPLICATING);
+        assertThat(state(b).link()).isEqualTo(state(a).link());
+
+        assertThatThrownBy(() -> a.openTarget(GROUP, volume, claim(2, "b"), true, call()))
+                .hasMessageContaining("release it first");
+        a.revert(mine, before.with("served", "yes"), call());
+        assertIs(state(a), Role.IDLE, Sync.CLEAN);
+        a.openTarget(GROUP, volume, claim(2, "b"), true, call());
+        b.apply(resource(), call());
+        assertIs(state(b), Role.PRIMARY, Sync.REPLICATING);
+        assertThatThrownBy(() -> a.apply(mine, call())).hasMessageContaining("lower claim 1-a");
+        assertThatThrownBy(() -> b.destroy(GROUP, volume, call())).hasMessageContaining("is primary on this appliance");
+        a.destroy(GROUP, volume, call());
+        assertThat(device).exists();
+    }
+
+    @Test
+    void whatIsOnItIsKeptAndSeenByTheOther() throws Exception {
+        exec.need(call(), "wipefs", "--all", device.toString());
+        a.format(GROUP, volume, call());
+        Adapter<MountedVolume> mounts = new FileSystemMount(exec, (group, on) -> SharedDisk.device(on));
+        MountedVolume here =
+                new MountedVolume(GROUP, volume, folder.resolve("mounted").toString(), claim(1, "a"));
+        Facts before = mounts.inspect(here, call());
+        mounts.apply(here, call());
+        try {
+            Files.writeString(folder.resolve("mounted/data/file"), "kept");
+            assertThat(mounts.holds(here, mounts.inspect(here, call()))).isTrue();
+            assertThatThrownBy(() -> b.apply(resource(), call()))
+                    .hasMessageContaining(device + ", is in use by this host");
+        } finally {
+            mounts.revert(here, before, call());
+        }
+        b.format(GROUP, volume, call());
+        mounts.apply(here, call());
+        try {
+            assertThat(folder.resolve("mounted/data/file")).hasContent("kept");
+        } finally {
+            mounts.revert(here, before, call());
+        }
+    }
+
+    @Test
+    void anotherFileSystemAtThePathIsLeftUntouched() throws Exception {
+        apply();
+        takeAway();
+        exec.need(call(), "mkfs.ext4", "-qF", device.toString());
+        Path before = Files.copy(device, folder.resolve("before"));
+        assertIs(b.reach(GROUP, volume, call()).state(), Role.IDLE, Sync.FAILED);
+        assertThatThrownBy(() -> b.apply(resource(), call())).hasMessageContaining("is not the disk of volume");
+        assertThatThrownBy(() -> b.format(GROUP, volume, call())).hasMessageContaining("is not the disk of volume");
+        assertThat(Files.mismatch(before, device)).isEqualTo(-1);
+    }
+
+    /** Both say what it was, and what to do, when its cable is gone. */
+    @Test
+    void aDeviceThatIsNotThereIsNamed() throws Exception {
+        Files.delete(device);
+        assertIs(state(b), Role.IDLE, Sync.FAILED);
+        assertThat(state(b).detail()).contains("by-id does not exist");
+        b.destroy(GROUP, volume, call());
+        assertThatThrownBy(() -> b.create(GROUP, volume, call())).hasMessageContaining("by-id does not exist");
+    }
+}

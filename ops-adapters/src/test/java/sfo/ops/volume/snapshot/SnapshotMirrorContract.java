@@ -1,0 +1,636 @@
+package sfo.ops.volume.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static sfo.ops.volume.qemu.MirrorRig.GROUP;
+import static sfo.ops.volume.qemu.MirrorRig.claim;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import sfo.ops.api.Adapter;
+import sfo.ops.api.CommandsContract;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.Authority;
+import sfo.ops.volume.Mirror;
+import sfo.ops.volume.StorageNetwork;
+import sfo.ops.volume.fs.BtrfsVolume;
+import sfo.ops.volume.fs.FileSystemMount;
+import sfo.ops.volume.fs.FileSystems;
+import sfo.ops.volume.fs.Mounts;
+import sfo.ops.volume.fs.Zfs;
+import sfo.ops.volume.qemu.MirrorRig;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordFile;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Target;
+import sfo.protocol.model.Volume;
+import sfo.protocol.plan.Facts;
+import sfo.protocol.plan.Resource.MirroredVolume;
+import sfo.protocol.plan.Resource.MountedVolume;
+import sfo.protocol.plan.Resource.PrimaryVolume;
+import sfo.testing.HostTest;
+import sfo.testing.Ports;
+
+/** Two appliances, a and b, each with a real pool of its own; a serves the volume, and b has its snapshots. */
+@Timeout(180)
+@ResourceLock("mounts")
+@HostTest
+abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
+    static final Claim FIRST = claim(1, "a");
+    static final Claim SECOND = claim(2, "b");
+    static final Claim THIRD = claim(3, "a");
+    private static final Pattern NO_ROOM = Pattern.compile("No space left|out of space");
+    private static final Facts REPLICA = Facts.of("role", "replica");
+
+    /** Of all tests of a class, as what takes long to make. */
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    static Path home;
+
+    private static final Map<String, SSLContext> KEYS = new HashMap<>();
+
+    /** Of one test. */
+    Path folder;
+
+    Appliance a;
+    Appliance b;
+    private int port;
+    /** A machine of the testbed takes seconds for the commands of one round. */
+    private Duration every = Duration.ofMillis(Boolean.getBoolean("sfo.testbed") ? 4000 : 300);
+
+    /** What an appliance has its volumes in, and what an operator does and sees there. */
+    interface Pool {
+        /** Of a volume that would be called so. */
+        String backing(String name);
+
+        /** Of volume tank, those that are not whole with {@link SnapshotStore#UNFINISHED}; oldest first. */
+        List<String> snapshots() throws Exception;
+
+        /** Whether the last whole one has this file as it is there. */
+        boolean has(String file, Path like) throws Exception;
+
+        /** Whether a part of a large one has come. */
+        boolean hasSome() throws Exception;
+
+        /** What was kept under that name, and can be read. */
+        Path kept(String name) throws Exception;
+
+        /** Names of all that is there besides volumes and their snapshots. */
+        List<String> others() throws Exception;
+
+        /** Leaves room for so much. */
+        void fill(int mebibytes) throws Exception;
+
+        /** Takes that back. */
+        void free() throws Exception;
+
+        /** Puts something of the operator's in the place of volume tank; a file of it. */
+        Path replace() throws Exception;
+
+        /** It is not there any more, as after a boot that did not find it. */
+        void leave() throws Exception;
+    }
+
+    @BeforeAll
+    static void keys() throws Exception {
+        Authority authority = new Authority(new Exec(), home.resolve("keys"));
+        for (String appliance : List.of("a", "b")) {
+            authority.keys(appliance);
+            KEYS.put(appliance, authority.context(appliance));
+        }
+    }
+
+    /** Skips the test where this host cannot have one. */
+    abstract void assumePossible() throws Exception;
+
+    abstract Pool pool(String appliance) throws Exception;
+
+    /** Of all pools, also of one that was not quite made. */
+    abstract void endPools() throws Exception;
+
+    abstract Volume.FileSystem type();
+
+    /** Of that appliance. */
+    Zfs zfs(Pool pool) {
+        return new Zfs(exec, List.of());
+    }
+
+    @BeforeEach
+    void aServesAndBHasItsFirstSnapshot() throws Exception {
+        folder = Files.createTempDirectory(home, "test");
+        assumeTrue("root".equals(System.getProperty("user.name")), "needs root to mount");
+        assumePossible();
+        port = Ports.reserve();
+        a = new Appliance("a", "127.0.0.2");
+        b = new Appliance("b", "127.0.0.3");
+        a.promote(FIRST);
+        a.mirror.format(GROUP, a.volume, call());
+        a.write("first", 1);
+        link(a, b, FIRST);
+    }
+
+    @AfterEach
+    void away() throws Exception {
+        for (Appliance each : Stream.of(a, b).filter(one -> one != null).toList()) {
+            each.mirror.close();
+            Mounts.unmount(exec, each.point(), call());
+        }
+        endPools();
+    }
+
+    /** One side, with what its agent and an operator would do there. */
+    final class Appliance {
+        final String name;
+        final String address;
+        final Pool pool;
+        final Volume volume;
+        final SSLContext keys;
+        final FileSystemMount mounts = new FileSystemMount(exec, (group, on) -> path(on));
+        SnapshotMirror mirror;
+        long limit;
+
+        Appliance(String name, String address) throws Exception {
+            this.name = name;
+            this.address = address;
+            this.pool = pool(name);
+            this.volume = new Volume(
+                    "tank",
+                    0,
+                    type(),
+                    Volume.Mode.ASYNCHRONOUS,
+                    Volume.LinkLoss.SOLO,
+                    port,
+                    Map.of(name, pool.backing("tank")));
+            keys = Objects.requireNonNull(KEYS.get(name));
+            mirror = agent();
+            mirror.create(GROUP, volume, call());
+        }
+
+        private Path records() {
+            return folder.resolve(name).resolve("records");
+        }
+
+        private SnapshotMirror agent() {
+            // snapshots do not read these files
+            StorageNetwork network =
+                    new StorageNetwork(address, new sfo.config.load.Settings.Tls(folder, folder, folder), limit, false);
+            return new SnapshotMirror(records(), network, () -> keys, every, exec, zfs(pool));
+        }
+
+        void restartAgent() {
+            mirror.close();
+            mirror = agent();
+        }
+
+        /** All that its record tells is of an earlier boot. */
+        void cutPower() throws Exception {
+            mirror.close();
+            RecordFile file = new RecordFile(GROUP, "tank", records().resolve(GROUP));
+            MirrorRecord last = file.need();
+            file.save(last.was(last.role(), last.sync(), last.since(), "an earlier boot"));
+            mirror = agent();
+        }
+
+        PrimaryVolume primary(Claim claim) {
+            return new PrimaryVolume(GROUP, volume, name, claim);
+        }
+
+        void promote(Claim claim) throws HostException {
+            mirror.primary().apply(primary(claim), call());
+        }
+
+        void serve(Claim claim) throws HostException {
+            promote(claim);
+            mirror.serves(GROUP, volume, call());
+        }
+
+        void release(Claim claim) throws HostException {
+            mirror.primary().revert(primary(claim), REPLICA.with("served", "yes"), call());
+        }
+
+        MirrorState state() throws HostException {
+            return mirror.state(GROUP, volume, call());
+        }
+
+        void await(Role role, Sync sync) {
+            Awaitility.await(name + " " + role + " " + sync)
+                    .atMost(Duration.ofSeconds(30))
+                    // each look starts commands, which in the testbed leave a stream no processor
+                    .pollInterval(Duration.ofMillis(Boolean.getBoolean("sfo.testbed") ? 2000 : 100))
+                    .until(() -> state().role() == role && state().sync() == sync);
+        }
+
+        private Path path(Volume on) {
+            return mirror.of(GROUP, on).path();
+        }
+
+        /** Where the volume is seen while it can be written to. */
+        Path tank() {
+            return path(volume);
+        }
+
+        Path point() {
+            return folder.resolve(name).resolve("mounted");
+        }
+
+        void write(String file, int mebibytes) throws IOException {
+            MirrorRig.write(tank().resolve(file), mebibytes);
+        }
+
+        String lastWhole() throws Exception {
+            return pool.snapshots().stream()
+                    .filter(snapshot -> !snapshot.endsWith(SnapshotStore.UNFINISHED))
+                    .reduce((earlier, later) -> later)
+                    .orElseThrow();
+        }
+    }
+
+    void connect(Appliance from, Appliance to, Claim claim) throws HostException {
+        Target target = to.mirror.openTarget(GROUP, to.volume, claim, false, call());
+        from.mirror.connect(GROUP, from.volume, claim, target, false, Mirror.OtherSide.EQUAL, call());
+    }
+
+    void link(Appliance from, Appliance to, Claim claim) throws HostException {
+        connect(from, to, claim);
+        from.await(Role.PRIMARY, Sync.REPLICATING);
+        to.await(Role.SECONDARY, Sync.REPLICATING);
+        assertThat(to.state().link()).isEqualTo(from.state().link()).isNotEmpty();
+    }
+
+    /** Until b's last snapshot has that file as a does. */
+    void awaitSame(String file) {
+        Awaitility.await(file)
+                .atMost(Duration.ofSeconds(30))
+                .until(() -> b.pool.has(file, a.tank().resolve(file)));
+    }
+
+    // --- what every adapter promises, on the replica
+
+    @Override
+    protected Adapter<PrimaryVolume> adapter() {
+        return b.mirror.primary();
+    }
+
+    @Override
+    protected PrimaryVolume resource() {
+        return b.primary(SECOND);
+    }
+
+    @Override
+    protected void halfApply() throws Exception {
+        b.mirror.of(GROUP, b.volume).open(call());
+    }
+
+    @Override
+    protected void takeAway() throws Exception {
+        b.mirror.of(GROUP, b.volume).close("nothing", call());
+    }
+
+    // --- stories
+
+    @Test
+    void whatIsWrittenArrivesAndOnlyAFewSnapshotsStay() throws Exception {
+        for (int i = 0; i < 4; i++) {
+            a.write("f" + i, 1);
+            awaitSame("f" + i);
+        }
+        awaitSame("first");
+        assertThat(b.tank()).doesNotExist();
+
+        awaitNextRound(); // which may send what was read: when
+        awaitNextRound();
+        List<String> still = b.pool.snapshots();
+        awaitNextRound();
+        assertThat(b.pool.snapshots())
+                .as("nothing was written")
+                .isEqualTo(still)
+                .hasSizeLessThanOrEqualTo(3);
+    }
+
+    /** One that began now has ended: b has everything up to a later time. */
+    private void awaitNextRound() throws HostException {
+        Instant now = Instant.now();
+        Awaitility.await("the next round")
+                .atMost(Duration.ofSeconds(30))
+                .until(() -> b.state().since().orElseThrow().isAfter(now));
+    }
+
+    @Test
+    void aCopyThatIsCutOffCountsForNothingAndTheNextOneIsWhole() throws Exception {
+        a.limit = 2 << 20;
+        a.restartAgent();
+        a.await(Role.PRIMARY, Sync.SOLO);
+        a.write("long", 12);
+        String whole = b.lastWhole();
+        connect(a, b, FIRST);
+        Awaitility.await("some of it is there").atMost(Duration.ofSeconds(30)).until(b.pool::hasSome);
+        assertThat(a.state().sync()).isEqualTo(Sync.SYNCING);
+        b.restartAgent();
+        a.await(Role.PRIMARY, Sync.SOLO);
+        assertThat(b.state().sync()).isEqualTo(Sync.LOST);
+        assertThat(b.pool.has("first", a.tank().resolve("first"))).isTrue();
+        assertThat(b.lastWhole()).isEqualTo(whole);
+
+        a.limit = 0;
+        a.restartAgent();
+        link(a, b, FIRST);
+        awaitSame("long");
+        assertThat(b.pool.snapshots()).noneMatch(name -> name.endsWith(".unfinished"));
+    }
+
+    @Test
+    void afterAPowerCutTheSurvivorServesTheLastSnapshotAndWhatTheOtherWroteLaterIsKeptThere() throws Exception {
+        every = Duration.ofHours(1);
+        a.restartAgent();
+        a.await(Role.PRIMARY, Sync.SOLO);
+        link(a, b, FIRST);
+        a.write("late", 1);
+        a.cutPower();
+        assertThat(a.state().sync()).as("it did not know that it was alone").isEqualTo(Sync.LOST);
+
+        b.serve(SECOND);
+        assertThat(b.tank().resolve("first")).hasSameBinaryContentAs(a.tank().resolve("first"));
+        assertThat(b.tank().resolve("late")).doesNotExist();
+        b.write("of-b", 1);
+
+        link(b, a, SECOND);
+        assertThat(a.pool.has("of-b", b.tank().resolve("of-b"))).isTrue();
+        String name = "tank.kept-" + FIRST.tag();
+        assertThat(a.state().detail()).contains("split-brain copy saved in ", name);
+        Path kept = a.pool.kept(name);
+        assertThat(kept.resolve("late")).exists();
+        assertThatThrownBy(() -> Files.createFile(kept.resolve("more"))).hasMessageContaining("Read-only");
+        assertThatThrownBy(() -> a.mirror.openTarget(GROUP, a.volume, FIRST, false, call()))
+                .hasMessageContaining("lower claim 1-a");
+        assertThatThrownBy(() -> a.promote(FIRST)).hasMessageContaining("lower claim 1-a");
+
+        b.write("last-of-b", 1);
+        b.release(SECOND);
+        assertThat(b.state().sync()).isEqualTo(Sync.CLEAN);
+        Target back = b.mirror.openTarget(GROUP, b.volume, THIRD, true, call());
+        assertThat(b.tank()).as("it has nothing that is not on both sides").doesNotExist();
+        a.promote(THIRD);
+        MirroredVolume mirrored = new MirroredVolume(GROUP, a.volume, THIRD, back);
+        a.mirror.mirrored().apply(mirrored, call());
+        assertThat(a.mirror.mirrored().holds(mirrored, a.mirror.mirrored().inspect(mirrored, call())))
+                .isTrue();
+        assertThat(b.pool.has("last-of-b", a.tank().resolve("last-of-b"))).isTrue();
+        assertThat(b.state().sync()).isEqualTo(Sync.REPLICATING);
+        assertThat(b.pool.others()).isEmpty();
+    }
+
+    @Test
+    void aReplicaWithoutRoomSaysSoAndKeepsWhatItHas() throws Exception {
+        b.pool.fill(6);
+        a.write("large", 12);
+        a.await(Role.PRIMARY, Sync.SOLO);
+        Awaitility.await("its reason")
+                .atMost(Duration.ofSeconds(30))
+                .until(() -> NO_ROOM.matcher(b.state().detail()).find());
+        assertThat(b.pool.snapshots())
+                .as("the room of what was cut off is free again")
+                .noneMatch(name -> name.endsWith(".unfinished"));
+        b.pool.free(); // to look at it takes room, too
+        assertThat(b.pool.has("first", a.tank().resolve("first"))).isTrue();
+        link(a, b, FIRST);
+        awaitSame("large");
+        assertThat(b.state().detail()).startsWith("replicated by snapshots");
+    }
+
+    @Test
+    void whoDoesNotKnowTheExportIsRefused() throws Exception {
+        Target target = b.mirror.openTarget(GROUP, b.volume, FIRST, false, call());
+        Target guessed = new Target(target.volume(), target.host(), target.port(), target.export() + "0");
+        a.mirror.connect(GROUP, a.volume, FIRST, guessed, false, Mirror.OtherSide.EQUAL, call());
+        a.await(Role.PRIMARY, Sync.SOLO);
+        assertThat(a.state().detail()).contains("refused the request: export " + guessed.export() + " does not exist");
+    }
+
+    @Test
+    void aFormerPrimaryThatIsNotServedAfterAllIsWhatItWas() throws Exception {
+        a.cutPower();
+        MirrorState before = a.state();
+        Facts found = a.mirror.primary().inspect(a.primary(THIRD), call());
+        a.promote(THIRD);
+        assertThat(a.state().role()).isEqualTo(Role.PRIMARY);
+        a.mirror.primary().revert(a.primary(THIRD), found, call());
+        assertThat(a.state()).usingRecursiveComparison().ignoringFields("link").isEqualTo(before);
+        assertThat(a.tank().resolve("first")).exists();
+    }
+
+    @Test
+    void snapshotsOfAnEarlierVolumeAreNotTakenForThisOnes() throws Exception {
+        b.mirror.close();
+        Files.delete(b.records().resolve(GROUP).resolve("tank.json"));
+        b.mirror = b.agent();
+        assertThatThrownBy(() -> b.mirror.create(GROUP, b.volume, call()))
+                .hasMessageContaining("an earlier volume")
+                .hasMessageContaining("no longer needed");
+    }
+
+    @Test
+    void aReleaseWhoseLastSnapshotDoesNotArriveLeavesBothSidesUnequal() throws Exception {
+        b.mirror.closeTarget(GROUP, b.volume, false, call());
+        a.write("late", 1);
+        a.release(FIRST);
+        assertThat(a.state().sync()).isEqualTo(Sync.SOLO);
+        assertThat(b.state().sync()).isEqualTo(Sync.LOST);
+        a.serve(THIRD);
+        assertThat(a.tank().resolve("late")).exists();
+    }
+
+    @Test
+    void aHandOverToOneThatLacksTheLastSnapshotIsRefused() throws Exception {
+        b.mirror.closeTarget(GROUP, b.volume, false, call());
+        a.write("late", 1);
+        a.release(FIRST);
+        Target target = a.mirror.openTarget(GROUP, a.volume, SECOND, false, call());
+        b.promote(SECOND);
+        b.write("other", 1);
+        b.mirror.of(GROUP, b.volume).take(List.of(), call());
+        b.mirror.of(GROUP, b.volume).finish(unfinished(b), call());
+        assertThatThrownBy(() -> b.mirror.mirrored().apply(new MirroredVolume(GROUP, b.volume, SECOND, target), call()))
+                .hasMessageContaining("must match after a switchover");
+    }
+
+    /** As after a pool that forgot its last moments. */
+    @Test
+    void aReplicaGivesUpASnapshotThatItsPrimaryLacks() throws Exception {
+        b.mirror.closeTarget(GROUP, b.volume, false, call());
+        SnapshotStore replica = b.mirror.of(GROUP, b.volume);
+        replica.open(call());
+        b.write("lost", 1);
+        String lost = replica.take(List.of(), call());
+        replica.finish(lost, call());
+        replica.close("nothing", call());
+        assertThat(b.lastWhole()).isEqualTo(lost);
+
+        a.await(Role.PRIMARY, Sync.SOLO);
+        link(a, b, FIRST);
+        assertThat(b.pool.snapshots()).doesNotContain(lost);
+        a.write("more", 1);
+        awaitSame("more");
+        b.promote(SECOND);
+        assertThat(b.tank().resolve("lost")).doesNotExist();
+        assertThat(b.tank().resolve("more")).exists();
+    }
+
+    static String unfinished(Appliance at) throws Exception {
+        return at.pool.snapshots().stream()
+                .filter(name -> name.endsWith(".unfinished"))
+                .map(name -> name.replace(".unfinished", ""))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    void itIsMountedWhereTheGroupHasItsVolumes() throws Exception {
+        MountedVolume mounted = new MountedVolume(GROUP, a.volume, a.point().toString(), FIRST);
+        Facts before = a.mounts.inspect(mounted, call());
+        a.mounts.apply(mounted, call());
+        a.mounts.apply(mounted, call());
+        assertThat(a.mounts.holds(mounted, a.mounts.inspect(mounted, call()))).isTrue();
+        assertThat(a.point().resolve("data")).isDirectory();
+        assertThat(a.point().resolve("first")).hasSameBinaryContentAs(a.tank().resolve("first"));
+        MountedVolume stale = new MountedVolume(GROUP, a.volume, a.point().toString(), claim(0, "a"));
+        assertThatThrownBy(() -> a.mounts.apply(stale, call())).hasMessageContaining("lower claim 0-a");
+        a.mounts.revert(mounted, before, call());
+        assertThat(a.mounts.inspect(mounted, call())).isEqualTo(before);
+        assertThat(a.point()).doesNotExist();
+    }
+
+    @Test
+    void whatNoOtherMemberCouldMakeIsMadeElsewhere() throws Exception {
+        b.mirror.destroy(GROUP, b.volume, call());
+        b.mirror.create(GROUP, b.volume.on(Map.of("b", b.pool.backing("refused"))), call());
+        b.mirror.create(GROUP, b.volume, call());
+        link(a, b, FIRST);
+        awaitSame("first");
+        assertThat(b.pool.others()).isEmpty();
+    }
+
+    @Test
+    void thePlaceOfARefusedVolumeIsNotGivenToAnother() throws Exception {
+        b.mirror.destroy(GROUP, b.volume, call());
+        b.mirror.create(GROUP, b.volume, call());
+        assertThatThrownBy(() -> b.mirror.create("other", b.volume, call()))
+                .hasMessageContaining("is already used by volume " + GROUP + "/tank")
+                .hasMessageContaining("rm ");
+        b.mirror.create(GROUP, b.volume.on(Map.of("b", b.pool.backing("elsewhere"))), call());
+        b.mirror.create("other", b.volume, call());
+        b.mirror.destroy("other", b.volume, call());
+    }
+
+    @Test
+    void whatSomebodyMadeInItsPlaceMeanwhileIsNeitherTakenNorRemoved() throws Exception {
+        b.mirror.destroy(GROUP, b.volume, call());
+        b.mirror.create(GROUP, b.volume, call());
+        Path own = Files.writeString(b.pool.replace(), "of the operator");
+        assertThatThrownBy(() -> b.mirror.create(GROUP, b.volume, call())).hasMessageContaining("already exists");
+        assertThatThrownBy(() -> b.promote(SECOND)).hasMessageContaining("already exists");
+        b.mirror.destroy(GROUP, b.volume, call());
+        assertThat(own).hasContent("of the operator");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void whoWroteAloneSaysSoThoughItsPoolIsNotThere(boolean powerCut) throws Exception {
+        a.restartAgent();
+        a.await(Role.PRIMARY, Sync.SOLO);
+        if (powerCut) {
+            a.cutPower();
+        } else {
+            a.release(FIRST);
+        }
+        a.pool.leave();
+        assertThat(a.state().sync()).isEqualTo(Sync.SOLO);
+        assertThat(a.state().detail()).containsPattern("pool is not (mounted|imported)");
+    }
+
+    @Test
+    void itIsRemovedWithItsSnapshotsAndNothingElse() throws Exception {
+        assertThatThrownBy(() -> a.mirror.destroy(GROUP, a.volume, call()))
+                .hasMessageContaining("is primary on this appliance");
+        a.pool.fill(10);
+        a.release(FIRST);
+        List<String> others = a.pool.others();
+        for (Appliance each : List.of(a, b)) {
+            each.mirror.destroy(GROUP, each.volume, call());
+            assertThat(each.tank()).doesNotExist();
+        }
+        assertThat(a.pool.others()).isEqualTo(others).hasSize(1);
+        assertThat(b.pool.others()).isEmpty();
+        b.pool.replace();
+        assertThatThrownBy(() -> b.mirror.create(GROUP, b.volume, call())).hasMessageContaining("already exists");
+    }
+
+    @Test
+    void foreignStorageAtTheReplicasPathIsLeftAloneAfterAReboot() throws Exception {
+        b.cutPower();
+        Path file = Files.writeString(b.pool.replace(), "foreign");
+        FileSystems.folders(file.resolveSibling(""));
+        assertThatThrownBy(() -> connect(a, b, FIRST)).hasMessageContaining("does not belong");
+        assertThatThrownBy(() -> b.promote(SECOND)).hasMessageContaining("does not belong");
+        assertThat(b.state().sync()).isEqualTo(Sync.FAILED);
+        assertThat(b.mirror.findings(GROUP, b.volume, call()))
+                .extracting(Reason::code)
+                .containsExactly("REPLICA-FOREIGN");
+        b.mirror.primary().revert(b.primary(SECOND), REPLICA, call());
+        b.mirror.destroy(GROUP, b.volume, call());
+        assertThat(file).hasContent("foreign").isWritable();
+    }
+
+    @Test
+    void foreignStorageIsNotOverwrittenByTheFirstSnapshot() throws Exception {
+        b.mirror.destroy(GROUP, b.volume, call());
+        b.mirror.create(GROUP, b.volume, call());
+        b.mirror.openTarget(GROUP, b.volume, FIRST, false, call());
+        Path file = Files.writeString(b.pool.replace(), "foreign");
+        connect(a, b, FIRST);
+        a.await(Role.PRIMARY, Sync.SOLO);
+        assertThat(a.state().detail()).contains("does not belong");
+        assertThat(file).hasContent("foreign");
+    }
+
+    @Test
+    void reportsAChildThatIsNotReplicated() throws Exception {
+        assertThat(a.mirror.findings(GROUP, a.volume, call())).isEmpty();
+        if (a.volume.dataset().isPresent()) {
+            zfs(a.pool).need(call(), "zfs", "create", a.volume.dataset().get() + "/projects");
+        } else {
+            exec.need(call(), "btrfs", "subvolume", "create", a.tank() + "/projects");
+            new BtrfsVolume(exec, a.tank()).take("nightly", call());
+        }
+        assertThat(a.mirror.findings(GROUP, a.volume, call())).singleElement().satisfies(finding -> {
+            assertThat(finding.code()).isEqualTo("CHILD-NOT-REPLICATED");
+            assertThat(finding.text()).endsWith("projects").doesNotContain("nightly");
+        });
+        assertThat(b.mirror.findings(GROUP, b.volume, call())).isEmpty();
+    }
+}

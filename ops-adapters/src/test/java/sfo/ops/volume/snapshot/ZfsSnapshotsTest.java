@@ -1,0 +1,324 @@
+package sfo.ops.volume.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static sfo.ops.volume.qemu.MirrorRig.GROUP;
+
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.awaitility.Awaitility;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import sfo.ops.OnOwnKernel;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.api.Lack;
+import sfo.ops.exec.Exec;
+import sfo.ops.exec.Tools;
+import sfo.ops.volume.ZfsDaemon;
+import sfo.ops.volume.fs.Mounts;
+import sfo.ops.volume.fs.PoolVolume;
+import sfo.ops.volume.fs.Zfs;
+import sfo.protocol.model.Target;
+import sfo.protocol.model.Volume;
+import sfo.protocol.plan.Resource.MirroredVolume;
+import sfo.protocol.plan.Resource.MountedVolume;
+import sfo.protocol.plan.Resource.PrimaryVolume;
+import sfo.testing.LongTest;
+
+/** Each appliance has a pool of its own, of one zfs-fuse; or of the kernel's OpenZFS, on a machine of the testbed. */
+@LongTest
+class ZfsSnapshotsTest extends SnapshotMirrorContract {
+    private static final boolean OPEN_ZFS = Boolean.getBoolean("sfo.testbed");
+
+    /** Of all tests: most of them end sooner than one starts. */
+    private static @Nullable ZfsDaemon daemon;
+
+    @Override
+    void assumePossible() {
+        for (Lack lack : Tools.lacks(ZfsDaemon.NEEDS, true)) {
+            assumeTrue(false, "skipped: this host lacks " + lack.what() + " (" + lack.mend() + ")");
+        }
+    }
+
+    @Override
+    Volume.FileSystem type() {
+        return Volume.FileSystem.ZFS;
+    }
+
+    @Override
+    Zfs zfs(Pool pool) {
+        return ((Zpool) pool).zfs;
+    }
+
+    @Override
+    Pool pool(String appliance) throws Exception {
+        return new Zpool(appliance);
+    }
+
+    @Override
+    void endPools() throws Exception {
+        if (daemon != null || OPEN_ZFS) {
+            Zfs zfs = hostZfs();
+            for (Zfs.Pool pool : zfs.pools(call())) {
+                Awaitility.await("the end of the last round") // of a sender that was just told to stop
+                        .atMost(Duration.ofSeconds(30))
+                        .until(() -> zfs.run(call(), "zpool", "destroy", "-f", pool.name())
+                                .ok());
+            }
+        }
+    }
+
+    private Zfs hostZfs() throws Exception {
+        return new Zfs(exec, OPEN_ZFS ? List.of() : begun(exec).within());
+    }
+
+    private static Path disks() throws IOException {
+        return Files.createDirectories(home.resolve("disks"));
+    }
+
+    private static ZfsDaemon begun(Exec exec) throws Exception {
+        ZfsDaemon begun = daemon;
+        if (begun == null) {
+            begun = new ZfsDaemon(exec, "ab", home);
+            daemon = begun;
+            // ZFS flushes with each command, which a busy disk may take seconds for
+            exec.need(Call.within(Duration.ofSeconds(30)), "mount", "-t", "tmpfs", "disks", disks().toString());
+        }
+        return begun;
+    }
+
+    @AfterAll
+    static void endZfs() throws Exception {
+        if (daemon != null) {
+            daemon.kill();
+            daemon = null;
+            Exec exec = new Exec();
+            Mounts.unmount(exec, disks(), Call.within(Duration.ofSeconds(30)));
+            ZfsDaemon.unshare(exec, home);
+        }
+    }
+
+    @Test
+    void aPrimarySaysHowManyBytesItsReplicaLacks() throws Exception {
+        a.restartAgent();
+        a.write("alone", 4);
+        zfs(a.pool).set("sfo:look", "now", a.volume.dataset().orElseThrow(), call()); // it counts what is written out
+        assertThat(a.state().bytesBehind()).isBetween(4L << 20, 5L << 20);
+        link(a, b, FIRST);
+        assertThat(a.state().bytesBehind()).isLessThan(1L << 20);
+    }
+
+    /** Its name, had it arrived. */
+    private String cutOff() throws Exception {
+        a.limit = 1 << 20;
+        a.restartAgent();
+        a.write("long", 30);
+        connect(a, b, FIRST);
+        Awaitility.await("some of it is there").atMost(Duration.ofSeconds(30)).until(b.pool::hasSome);
+        a.limit = 0;
+        a.restartAgent();
+        b.restartAgent();
+        assertThat(b.mirror.of(GROUP, b.volume).resumeToken(call())).isNotEmpty();
+        return unfinished(a);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @OnOwnKernel
+    void aStreamThatWasCutOffGoesOnWhereItEndedAndWhatWasWrittenSinceFollows(boolean first) throws Exception {
+        if (first) {
+            b.mirror.destroy(GROUP, b.volume, call());
+            b.mirror.create(GROUP, b.volume, call());
+        }
+        String begun = cutOff();
+        a.write("later", 1);
+        link(a, b, FIRST);
+        assertThat(b.pool.snapshots())
+                .as("one that begins anew has another name")
+                .contains(begun);
+        assertThat(b.pool.has("later", a.tank().resolve("later"))).isTrue();
+        awaitSame("long");
+    }
+
+    @Test
+    @OnOwnKernel
+    void thePartOfASnapshotThatItsPrimaryNoLongerHasIsGivenUp() throws Exception {
+        String begun = cutOff();
+        a.mirror.of(GROUP, a.volume).removeUnfinished(call());
+        link(a, b, FIRST);
+        assertThat(b.pool.snapshots()).doesNotContain(begun);
+        awaitSame("long");
+    }
+
+    @Test
+    @OnOwnKernel
+    void aSurvivorServesNothingOfSuchAPart() throws Exception {
+        cutOff();
+        b.serve(SECOND);
+        assertThat(b.tank().resolve("first")).exists();
+        assertThat(b.tank().resolve("long")).doesNotExist();
+        assertThat(b.mirror.of(GROUP, b.volume).resumeToken(call())).isEmpty();
+    }
+
+    @Test
+    void snapshotsOfAutoSnapStayWhereTheyWereTakenAndAreInNobodysWay() throws Exception {
+        String tank = a.volume.dataset().orElseThrow();
+        PoolVolume services = new PoolVolume(exec, zfs(a.pool), tank, a.tank());
+        services.take("nightly", call());
+        a.write("second", 1);
+        awaitSame("second");
+        services.take("weekly", call());
+        a.release(FIRST);
+        Target back = a.mirror.openTarget(GROUP, a.volume, SECOND, true, call());
+        assertThat(a.pool.others()).as("nothing had to be kept").isEmpty();
+        assertThat(services.names(call())).contains("nightly", "weekly");
+        b.serve(SECOND);
+        b.mirror.mirrored().apply(new MirroredVolume(GROUP, b.volume, SECOND, back), call());
+        b.write("third", 1);
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(30))
+                .until(() -> a.pool.has("third", b.tank().resolve("third")));
+        assertThat(new PoolVolume(exec, zfs(b.pool), b.volume.dataset().orElseThrow(), b.tank()).names(call()))
+                .allMatch(name -> name.startsWith("sfo-"));
+    }
+
+    @Test
+    void aFolderWhereItIsNoLongerMountedIsNotServedAndTheNextApplyMountsIt() throws Exception {
+        Mounts.unmount(exec, a.tank(), call());
+        assertThat(a.tank()).isEmptyDirectory();
+        PrimaryVolume primary = a.primary(FIRST);
+        assertThat(a.mirror.primary().holds(primary, a.mirror.primary().inspect(primary, call())))
+                .isFalse();
+        MountedVolume mounted = new MountedVolume(GROUP, a.volume, a.point().toString(), FIRST);
+        assertThatThrownBy(() -> a.mounts.apply(mounted, call())).hasMessageContaining("is a plain directory");
+        a.promote(FIRST);
+        assertThat(a.mirror.primary().holds(primary, a.mirror.primary().inspect(primary, call())))
+                .isTrue();
+        a.mounts.apply(mounted, call());
+        assertThat(a.point().resolve("first")).exists();
+    }
+
+    @Test
+    void whoDiedWhileItMadeRoomForAnotherPrimaryCanBePromotedAgain() throws Exception {
+        a.release(FIRST);
+        String tank = a.volume.dataset().orElseThrow();
+        Mounts.unmount(exec, a.tank(), call());
+        zfs(a.pool).needFree(call(), "zfs", "rename", tank, tank + ".kept-" + FIRST.tag());
+        a.promote(THIRD);
+        assertThat(a.tank().resolve("first")).exists();
+    }
+
+    private final class Zpool implements Pool {
+        private final Zfs zfs;
+        private final Path root;
+        private final String pool;
+
+        private final String tank;
+
+        Zpool(String appliance) throws Exception {
+            zfs = hostZfs();
+            pool = folder.getFileName() + "-" + appliance; // nobody takes it for that of an earlier test
+            tank = pool + "/tank";
+            root = folder.resolve(appliance).resolve("pool");
+            Path disk = disks().resolve(pool);
+            try (RandomAccessFile file = new RandomAccessFile(disk.toFile(), "rw")) {
+                file.setLength(256 << 20);
+            }
+            zfs.need(call(), "zpool", "create", "-m", root.toString(), pool, disk.toString());
+        }
+
+        @Override
+        public String backing(String name) {
+            return Volume.DATASET + pool + "/" + name;
+        }
+
+        @Override
+        public List<String> snapshots() throws Exception {
+            return zfs.snapshots(tank, call()).stream()
+                    .map(name -> name.substring(name.indexOf('@') + 1))
+                    .filter(name -> name.startsWith("sfo-"))
+                    .map(name -> name.substring("sfo-".length()))
+                    .toList();
+        }
+
+        /** A replica is mounted nowhere, and zfs-fuse shows no snapshots. */
+        @Override
+        public boolean has(String file, Path like) throws Exception {
+            List<String> whole = new ArrayList<>(snapshots());
+            whole.removeIf(name -> name.endsWith(SnapshotStore.UNFINISHED));
+            String last = tank + "@sfo-" + whole.get(whole.size() - 1);
+            Path look = folder.resolve("look");
+            if (!zfs.run(call(), "zfs", "clone", "-o", "mountpoint=" + look, last, pool + "/look")
+                    .ok()) {
+                return false; // it was just removed
+            }
+            try {
+                Path there = look.resolve(file);
+                return Files.exists(there) && Files.mismatch(there, like) == -1;
+            } finally {
+                Mounts.unmount(exec, look, call());
+                zfs.needFree(call(), "zfs", "destroy", pool + "/look");
+            }
+        }
+
+        /** What came of a snapshot cannot be seen, but it takes room. */
+        @Override
+        public boolean hasSome() throws HostException {
+            zfs.set("sfo:look", "now", pool, call()); // it counts what is written out, which that does
+            return Long.parseLong(zfs.need(call(), "zfs", "get", "-H", "-p", "-o", "value", "used", tank)
+                            .strip())
+                    > 2 << 20;
+        }
+
+        @Override
+        public Path kept(String name) throws Exception {
+            zfs.mount(pool + "/" + name, call());
+            return root.resolve(name);
+        }
+
+        @Override
+        public List<String> others() throws Exception {
+            return zfs.datasets(pool, call()).stream()
+                    .map(Zfs.Dataset::name)
+                    .filter(name -> !name.equals(pool) && !name.equals(tank))
+                    .toList();
+        }
+
+        @Override
+        public void fill(int mebibytes) throws Exception {
+            long room = Long.parseLong(zfs.need(call(), "zfs", "get", "-H", "-p", "-o", "value", "available", pool)
+                    .strip());
+            String rest = "reservation=" + (room - ((long) mebibytes << 20));
+            zfs.need(call(), "zfs", "create", "-o", rest, pool + "/full");
+        }
+
+        @Override
+        public void free() throws Exception {
+            zfs.needFree(call(), "zfs", "destroy", pool + "/full");
+        }
+
+        @Override
+        public Path replace() throws Exception {
+            if (zfs.isThere(tank, call())) {
+                zfs.needFree(call(), "zfs", "destroy", "-r", tank);
+            }
+            zfs.need(call(), "zfs", "create", tank);
+            return Files.createFile(root.resolve("tank/own"));
+        }
+
+        @Override
+        public void leave() throws Exception {
+            zfs.need(call(), "zpool", "export", "-f", pool);
+        }
+    }
+}
