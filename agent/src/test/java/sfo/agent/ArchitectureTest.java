@@ -110,6 +110,7 @@ class ArchitectureTest {
             .that(not(resideInAnyPackage(
                             "sfo.agent.boot..",
                             "sfo.agent.runtime..",
+                            "sfo.agent.journal..",
                             "sfo.agent.operations.local..",
                             "sfo.agent.membership..",
                             "sfo.agent.group..",

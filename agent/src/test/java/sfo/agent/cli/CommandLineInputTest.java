@@ -2,14 +2,12 @@ package sfo.agent.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.lang.reflect.Proxy;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import sfo.agent.operations.Operations;
 import sfo.protocol.control.Requests;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.FailoverInterface;
@@ -205,14 +203,10 @@ class CommandLineInputTest {
     @Test
     void acceptsHostNamesAsApplianceNames() {
         List<String> hosts = List.of("NAS01", "nas2.example.com");
-        Operations cluster = (Operations) Proxy.newProxyInstance(
-                Operations.class.getClassLoader(),
-                new Class<?>[] {Operations.class},
-                (proxy, method, arguments) ->
-                        method.getName().equals("appliances") ? hosts : method.invoke(agent, arguments));
+        agent.appliances = hosts;
 
         int exit = console.types(
-                cluster,
+                agent,
                 "group create g2 --member NAS01 --member nas2.example.com --home nas2.example.com --nic NAS01=eth0"
                         + " --nic nas2.example.com=eth0 --address 10.77.0.101/24 -y");
 

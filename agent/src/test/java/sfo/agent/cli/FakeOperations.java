@@ -93,6 +93,7 @@ public final class FakeOperations
     volatile List<Views.FoundView> resources = List.of(
             new Views.FoundView("drbd:web-1", 10L << 30, "", "Secondary, UpToDate", ""),
             new Views.FoundView("drbd:web-2", 20L << 30, "", "Secondary, UpToDate", ""));
+    volatile List<String> appliances = List.of("b", "a");
     volatile List<String> onlyVote = List.of();
     public volatile CompletionStage<Answer> outcome = completedFuture(Answer.done("Done."));
 
@@ -204,7 +205,7 @@ public final class FakeOperations
 
     @Override
     public List<String> appliances() {
-        return List.of("b", "a");
+        return appliances;
     }
 
     @Override

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -12,6 +13,7 @@ import java.util.function.UnaryOperator;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.operations.ShareOperations;
 import sfo.agent.rules.definition.DefinitionRules;
+import sfo.agent.rules.member.MemberRules;
 import sfo.agent.rules.readiness.ExposureRules;
 import sfo.agent.rules.readiness.NfsHandleRules;
 import sfo.agent.rules.saga.Planner;
@@ -59,6 +61,11 @@ final class LocalShares implements ShareOperations {
     CompletionStage<Answer> validated(
             String group, UnaryOperator<GroupDefinition> change, boolean needsDirectories, String done, Operator by) {
         return access.ifKnown(group, known -> {
+            Optional<String> running = known.state().openOperation();
+            if (running.isPresent()) {
+                // Answer at once: during a failover, the survey below would wait for the failed appliance.
+                return completedFuture(MemberRules.busy(group, running.get()));
+            }
             GroupDefinition before = known.state().definition().orElseThrow();
             GroupDefinition after = change.apply(before);
             Set<Share> unchanged = Set.copyOf(before.shares());
