@@ -94,7 +94,7 @@ final class FailoverCommand extends RecoveryCommands.OnGroup {
             throw new Session.Usage("GROUP \"" + group + "\" and --all: expected one of them");
         }
         if (override != null && override.isBlank()) {
-            throw new Invalid("--override", override, "the reason in words, for the history");
+            throw new Invalid("--override", override, "a written reason, for the history");
         }
         if (plan != null && !plan.matches("[0-9a-f]{12}")) {
             throw new Invalid("--plan", plan, "the twelve hex digits that \"sfo plan\" shows");

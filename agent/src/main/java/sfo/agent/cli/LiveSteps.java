@@ -37,7 +37,7 @@ final class LiveSteps {
         } else {
             fresh.stream()
                     .filter(news -> verbose || !isOpen(news))
-                    .forEach(news -> console.out(Render.steps(List.of(news), console.width())));
+                    .forEach(news -> console.out(Render.steps(List.of(news), Integer.MAX_VALUE)));
         }
         fresh.clear();
     }

@@ -12,6 +12,7 @@ import sfo.agent.rules.saga.SagaViews;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
 import sfo.protocol.control.Views;
+import sfo.protocol.plan.Resource;
 
 /** The requests that await an answer or progress from a group's actor, by request id. */
 final class PendingRequests {
@@ -65,13 +66,14 @@ final class PendingRequests {
                 && (state.undo().isPresent() || state.ended().isPresent());
         for (Views.StepView step : SagaViews.steps(state)) {
             boolean news = !step.equals(who.shown().put(step.id(), step));
-            boolean old = inherited
-                    && !step.state().equals("undoing")
-                    && !step.state().equals("undone");
-            if (news && !old && !step.state().equals("waiting")) {
-                who.progress()
-                        .accept(new Progress(
-                                saga, step.id(), step.title(), step.state(), step.millis(), step.detail()));
+            Resource resource = state.plan().step(step.id()).orElseThrow().resource();
+            boolean reverts = step.state().equals("undoing") || step.state().equals("undone");
+            // A check changed nothing, so there is nothing to show when it is reverted.
+            boolean shown =
+                    reverts ? !resource.isProof() : !inherited && !step.state().equals("waiting");
+            if (news && shown) {
+                String title = reverts ? resource.reversal() : step.title();
+                who.progress().accept(new Progress(saga, step.id(), title, step.state(), step.millis(), step.detail()));
             }
         }
     }

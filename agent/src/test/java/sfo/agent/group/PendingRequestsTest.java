@@ -64,8 +64,6 @@ class PendingRequestsTest {
                         .apply(new SagaEvent.InverseFailed(8, "one", "busy", 1, AT)));
         assertThat(shown)
                 .containsExactly(
-                        "undoing: Enforce lease on two",
-                        "failed: Undo: Enforce lease on one",
-                        "undone: Enforce lease on two");
+                        "undoing: Remove lease on two", "failed: Remove lease on one", "undone: Remove lease on two");
     }
 }

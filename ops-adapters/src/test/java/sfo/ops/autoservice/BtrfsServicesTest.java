@@ -104,7 +104,7 @@ class BtrfsServicesTest {
         damage();
         assertThatThrownBy(() -> host.scrub(GROUP, scrub, call()))
                 .isInstanceOf(HostException.class)
-                .hasMessageContaining("0 mended");
+                .hasMessageContaining("0 repaired");
         host.endLeft(GROUP, scrub, call());
         Services.takeAway(host.adapter());
     }

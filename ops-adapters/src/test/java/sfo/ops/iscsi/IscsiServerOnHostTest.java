@@ -190,7 +190,7 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
                 .hasMessageContaining("ghost (no answer: the target does not exist or is hidden from this initiator)")
                 .hasMessageNotContaining("vm");
         assertThat(refused(() -> asking.apply(question(wrong), call())))
-                .hasMessageContaining("vm LUN 1 (it has 16777216 bytes, expected 33554432)")
+                .hasMessageContaining("vm LUN 1 (the LUN has 16777216 bytes, expected 33554432)")
                 .hasMessageContaining("vm LUN 2 (the serial number is 5e71a11x2, expected another0)");
         assertThat(asking.holds(question(ghost), asking.inspect(question(ghost), call())))
                 .isFalse();

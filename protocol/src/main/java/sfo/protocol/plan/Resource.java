@@ -52,6 +52,11 @@ public sealed interface Resource {
     /** The title of the step that applies it: {@code Promote volume tank}. */
     String action();
 
+    /** The title of the step that reverts it: {@code Demote volume tank}. */
+    default String reversal() {
+        return "Stop " + title();
+    }
+
     private static String count(int number, String noun) {
         return number + " " + noun + (number == 1 ? "" : "s");
     }
@@ -93,6 +98,11 @@ public sealed interface Resource {
         @Override
         public String action() {
             return "Promote " + title();
+        }
+
+        @Override
+        public String reversal() {
+            return "Demote " + title();
         }
     }
 
@@ -141,6 +151,11 @@ public sealed interface Resource {
         public String action() {
             return "Mount " + mountPoint;
         }
+
+        @Override
+        public String reversal() {
+            return "Unmount " + mountPoint;
+        }
     }
 
     /**
@@ -157,6 +172,11 @@ public sealed interface Resource {
         public String action() {
             return "Import " + title();
         }
+
+        @Override
+        public String reversal() {
+            return "Export " + title();
+        }
     }
 
     /** The group's own network namespace exists, with loopback alone. */
@@ -169,6 +189,11 @@ public sealed interface Resource {
         @Override
         public String action() {
             return "Create network namespace for " + group;
+        }
+
+        @Override
+        public String reversal() {
+            return "Remove network namespace for " + group;
         }
     }
 
@@ -183,6 +208,11 @@ public sealed interface Resource {
         public String action() {
             return "Configure " + title();
         }
+
+        @Override
+        public String reversal() {
+            return "Remove " + title();
+        }
     }
 
     /** No frame passes the closed interface, either way, but while the lease runs. Its revert takes that away again. */
@@ -195,6 +225,11 @@ public sealed interface Resource {
         @Override
         public String action() {
             return "Enforce " + title();
+        }
+
+        @Override
+        public String reversal() {
+            return "Remove " + title();
         }
     }
 
@@ -344,7 +379,7 @@ public sealed interface Resource {
                     .distinct()
                     .sorted()
                     .collect(Collectors.joining(" and "));
-            return count(shares.size(), kinds + " share");
+            return count(shares.size(), kinds.equals("NFS") ? "NFS export" : kinds + " share");
         }
     }
 
@@ -361,6 +396,11 @@ public sealed interface Resource {
         @Override
         public String action() {
             return "Check " + title();
+        }
+
+        @Override
+        public String reversal() {
+            return "Take " + definition.slot() + " down";
         }
     }
 
@@ -380,6 +420,11 @@ public sealed interface Resource {
         @Override
         public String action() {
             return "Open " + definition.slot() + " to clients";
+        }
+
+        @Override
+        public String reversal() {
+            return "Close " + definition.slot() + " to clients";
         }
     }
 

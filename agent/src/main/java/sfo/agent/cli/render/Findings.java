@@ -39,14 +39,19 @@ final class Findings {
             String prefix = text.length() == 0 ? "error: " : line.startsWith(HINT) || line.startsWith(" ") ? "" : "  ";
             text.append(prefix).append(line).append('\n');
         }
-        for (Reason reason : answer.reasons()) {
+        List<Reason> reasons = answer.reasons();
+        for (int i = 0; i < reasons.size(); i++) {
+            Reason reason = reasons.get(i);
+            // Consecutive reasons with the same remedy share one hint.
+            boolean repeated =
+                    i + 1 < reasons.size() && reasons.get(i + 1).mend().equals(reason.mend());
             String severity = switch (reason.weight()) {
                 case BLOCKS -> "";
                 case LOSSY -> " (data loss)";
                 case WARNS -> " (warning)";
             };
             text.append(paragraph("  ", "    ", reason.code() + severity + ": " + reason.text(), width))
-                    .append(hint("", reason.mend(), width));
+                    .append(repeated ? "" : hint("", reason.mend(), width));
         }
         return text.toString();
     }

@@ -11,8 +11,8 @@ import sfo.protocol.model.Volume;
 /** Renders volumes and the state of their replicas. */
 public final class MirrorTable {
     /** The address and name of a mirror's export, which contains the claim and the link. */
-    private static final Pattern EXPORT =
-            Pattern.compile("(\\S+:\\d+ )?[^\\s/]+/[^\\s/]+/\\d+-[^\\s/]+/[^\\s/]+/[^\\s;,:]+");
+    private static final Pattern EXPORT = Pattern.compile(
+            "((mirroring|last mirrored) to )?(\\S+:\\d+ )?[^\\s/]+/[^\\s/]+/\\d+-[^\\s/]+/[^\\s/]+/[^\\s;,:]+");
 
     /** A volume with the known states of its replicas. */
     public record Row(String group, Volume volume, List<MirrorState> states) {

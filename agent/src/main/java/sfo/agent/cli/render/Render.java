@@ -221,7 +221,7 @@ public final class Render {
                     Locale.ROOT,
                     "%-" + Math.max(8, phase) + "s  %-8s %9s  %s",
                     phase(step),
-                    step.state(),
+                    state(step),
                     millis,
                     step.title());
             line += step.detail().isEmpty() ? "" : " (" + step.detail().replace('\n', ' ') + ")";
@@ -230,6 +230,15 @@ public final class Render {
                     .append('\n');
         }
         return text.toString();
+    }
+
+    /** The title of a step that is being reverted already describes the reversal. */
+    private static String state(Progress step) {
+        return switch (step.state()) {
+            case "undoing" -> "running";
+            case "undone" -> "done";
+            default -> step.state();
+        };
     }
 
     private static String phase(Progress step) {

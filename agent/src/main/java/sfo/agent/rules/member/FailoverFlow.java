@@ -241,7 +241,7 @@ final class FailoverFlow {
                     proving,
                     refusing.get(0).code());
             Views.CheckView view = new Views.CheckView(t.me.group(), false, reasons.isEmpty(), reasons, a.dossier());
-            t.finish(new Answer(ExitCode.REFUSED, refusal(a, "pre-flight checks failed"), refusing, Optional.of(view)));
+            t.finish(new Answer(ExitCode.REFUSED, refusal(a, summary(a, refusing)), refusing, Optional.of(view)));
             return;
         }
         if (request.plan().isPresent() && !request.plan().get().equals(plan.hash())) {
@@ -255,7 +255,7 @@ final class FailoverFlow {
             return;
         }
         boolean fences = FencingFlow.isDue(t, a.from());
-        String proved = (fences ? "Config" : a.from() + " is down; config") + " backup and replicas are up to date";
+        String proved = (fences ? "Backup" : a.from() + " is down; backup") + " and replicas are valid";
         String aside = reasons.stream()
                 .filter(r -> r.weight() != Weight.WARNS)
                 .map(Reason::code)
@@ -503,5 +503,11 @@ final class FailoverFlow {
         t.stage(new Operation.Stage.Begun());
         Plan carriedOut = override.isPresent() || FencingFlow.foundOff(a) ? plan : Planner.guarded(plan);
         t.carriedOutBy(t.open(SagaEvent.Kind.FAILOVER, carriedOut, claim, by, a.dossier(), OptionalLong.empty()));
+    }
+
+    private static String summary(Assessment a, List<Reason> refusing) {
+        return refusing.stream().anyMatch(reason -> reason.code().equals("PEER-ALIVE"))
+                ? "appliance " + a.from() + " is still responding"
+                : "pre-flight checks failed";
     }
 }

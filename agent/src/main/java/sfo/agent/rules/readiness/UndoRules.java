@@ -141,7 +141,7 @@ public final class UndoRules {
                         "MEMBER-SILENT",
                         Weight.BLOCKS,
                         "appliance " + member + " is not responding",
-                        "if its agent is stopped, on " + member + ", run: sfo agent"));
+                        "if its agent is stopped, on " + member + ", run: systemctl start sfo-agent"));
             }
         }
         for (String witness : group.witnesses()) {
@@ -150,7 +150,7 @@ public final class UndoRules {
                         "WITNESS-SILENT",
                         Weight.WARNS,
                         "witness " + witness + " is not responding",
-                        "if its agent is stopped, on " + witness + ", run: sfo agent"));
+                        "if its agent is stopped, on " + witness + ", run: systemctl start sfo-agent"));
             }
         }
         if (group.former().isPresent()) {

@@ -66,7 +66,7 @@ public final class SagaViews {
     private static String title(SagaState state, Step step) {
         boolean revertFailed =
                 state.mark(step) == SagaState.Mark.FAILED && state.attempts().getOrDefault(step.id(), 0) > 0;
-        return (revertFailed ? "Undo: " : "") + step.resource().action();
+        return revertFailed ? step.resource().reversal() : step.resource().action();
     }
 
     /** The state of the host before the saga changed anything. */

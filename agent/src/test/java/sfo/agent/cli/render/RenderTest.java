@@ -302,4 +302,21 @@ class RenderTest {
         assertThat(Table.wrap("first  " + command + "; then try again", 30, 30))
                 .containsExactly("first ", command + ";", "then try again");
     }
+
+    @Test
+    void revertedStepsReadAsCompletedActions() {
+        assertThat(Render.steps(
+                        List.of(new Progress("s", "storage.mount.tank", "Unmount /srv/tank", "undone", 5, "")), 80))
+                .matches("storage +done +5 ms +Unmount /srv/tank\n");
+    }
+
+    @Test
+    void reasonsWithOneRemedyShareItsHint() {
+        List<Reason> reasons = List.of(
+                new Reason("PEER-ALIVE", Reason.Weight.BLOCKS, "first", "power off a"),
+                new Reason("ADDRESS-ANSWERS", Reason.Weight.BLOCKS, "second", "power off a"));
+        assertThat(Findings.error(Answer.refused("refused", reasons), 80))
+                .containsOnlyOnce("power off a")
+                .containsSubsequence("first", "second", "hint: ");
+    }
 }

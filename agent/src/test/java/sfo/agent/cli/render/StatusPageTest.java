@@ -34,7 +34,7 @@ class StatusPageTest {
                 Optional.of(NOW.minusSeconds(720)),
                 0,
                 "",
-                "10.78.0.12:7810 " + EXPORT);
+                "mirroring to 10.78.0.12:7810 " + EXPORT);
         Views.GroupView group = new Views.GroupView(
                 G1,
                 active ? Views.GroupState.NORMAL : Views.GroupState.STANDING_BY,

@@ -352,7 +352,8 @@ class ReasonsTest {
                         List.of("1 NFS exports: gone")))
                 .satisfiesExactly(
                         Says.reason("NOT-SERVED", Weight.WARNS, "1 NFS exports: gone", "sfo resume files"),
-                        Says.reason("MEMBER-SILENT", Weight.BLOCKS, "appliance b", "on b, run: sfo agent"),
+                        Says.reason(
+                                "MEMBER-SILENT", Weight.BLOCKS, "appliance b", "on b, run: systemctl start sfo-agent"),
                         Says.reason("MIRROR-BEHIND", Weight.LOSSY, "SOLO since " + NOON, "sfo cdp show files/tank"),
                         Says.reason(
                                 "MIRROR-BEHIND",
