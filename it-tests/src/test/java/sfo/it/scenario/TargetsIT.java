@@ -59,7 +59,7 @@ class TargetsIT extends PairStories {
                 .contains("LUN files were not deleted");
         assertThat(targets(pair.a)).isEmpty();
         Reply again = pair.a.must("target", "create", Pair.GROUP, "vm", "--volume", "tank", "--size", "16M");
-        assertThat(again.text()).contains("already: tank/luns/vm-1");
+        assertThat(again.text()).contains("reused", "tank/luns/vm-1");
         EmbeddedClient.Handle found =
                 client.disk(Pair.ADDRESS, vm.iqn(), target(pair.a).luns().get(0));
         assertThat(new String(found.read(4096, 6), StandardCharsets.UTF_8)).isEqualTo("from b");

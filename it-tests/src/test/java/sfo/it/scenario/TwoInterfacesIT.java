@@ -92,7 +92,7 @@ class TwoInterfacesIT {
                                 + "10.77.0.254/24 -y")
                         .split(" ")));
         assertThat(refused.exit()).as(refused.err()).isEqualTo(4);
-        assertThat(refused.err()).contains("10.77.0.254 is in", "use on the wire of eth0: ARP from");
+        assertThat(refused.err()).contains("10.77.0.254 is in", "use by another host on eth0: ARP from");
         assertThat(sfo.status("a").path("groups")).isEmpty();
         assertThat(HostDump.differences(before, lab.dump("a"))).isEmpty();
     }
