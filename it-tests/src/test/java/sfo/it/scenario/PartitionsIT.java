@@ -342,7 +342,7 @@ class PartitionsIT {
             assertThat(taken.exit()).as("%s", taken).isEqualTo(4);
             assertThat((taken.out() + taken.err()).replaceAll("\\s+", " ")).contains("on a, run: sfo history demo");
             assertThat(sfo.must("a", "history", Lab.GROUP, "--json"))
-                    .contains("already configured on this host, on eth0");
+                    .contains("in use by this appliance itself, on eth0");
             goesOn();
             assertThat(speakers.times("a")).isEmpty();
         }

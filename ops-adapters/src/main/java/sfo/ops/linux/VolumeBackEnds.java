@@ -58,7 +58,7 @@ public final class VolumeBackEnds implements Mirror {
 
             @Override
             public BackEnd sharedDisk(VolumeKind.SharedDisk kind) {
-                return new BackEnd(shared, group -> Path.of(kind.device()));
+                return new BackEnd(shared, group -> SharedDisk.device(volume));
             }
 
             @Override
