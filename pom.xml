@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>sfo</groupId>
   <artifactId>simple-failover</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>0.1.0</version>
   <packaging>pom</packaging>
   <name>simple-failover</name>
   <description>Failover agent for storage appliances</description>
@@ -23,6 +23,7 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-22T00:00:00Z</project.build.outputTimestamp>
     <akka.version>2.8.5</akka.version>
+    <picocli.version>4.7.7</picocli.version>
     <scala.binary>2.13</scala.binary>
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
@@ -155,7 +156,7 @@
       <dependency>
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>
-        <version>4.7.7</version>
+        <version>${picocli.version}</version>
       </dependency>
       <!-- When a cron expression is due next, across changes of the clock (Apache-2.0). Its last release is of 2023; it needs
            nothing but slf4j, and does no I/O -->

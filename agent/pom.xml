@@ -6,7 +6,7 @@
   <parent>
     <groupId>sfo</groupId>
     <artifactId>simple-failover</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.1.0</version>
   </parent>
   <artifactId>agent</artifactId>
   <name>Agent</name>
@@ -174,6 +174,134 @@
   </build>
 
   <profiles>
+    <!-- The Debian package, and the tarball with its own Java runtime. it-tests/bin/check-dist checks both -->
+    <profile>
+      <id>dist</id>
+      <properties>
+        <dist>${project.build.directory}/dist</dist>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>describe-commands</id>
+                <phase>process-classes</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>${project.basedir}/src/dist/describe-commands.sh</executable>
+                  <arguments>
+                    <argument>${java.home}</argument>
+                    <argument>${project.build.directory}/dist-tools/picocli-codegen.jar</argument>
+                    <classpath/>
+                  </arguments>
+                </configuration>
+              </execution>
+              <execution>
+                <id>assemble</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>${project.basedir}/src/dist/assemble.sh</executable>
+                  <arguments>
+                    <argument>${java.home}</argument>
+                    <argument>${project.version}</argument>
+                    <argument>${project.build.outputTimestamp}</argument>
+                    <classpath/>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>man-page-generator</id>
+                <phase>generate-resources</phase>
+                <goals>
+                  <goal>copy</goal>
+                </goals>
+                <configuration>
+                  <artifactItems>
+                    <artifactItem>
+                      <groupId>info.picocli</groupId>
+                      <artifactId>picocli-codegen</artifactId>
+                      <version>${picocli.version}</version>
+                    </artifactItem>
+                  </artifactItems>
+                  <stripVersion>true</stripVersion>
+                  <overWriteReleases>true</overWriteReleases>
+                  <outputDirectory>${project.build.directory}/dist-tools</outputDirectory>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.asciidoctor</groupId>
+            <artifactId>asciidoctor-maven-plugin</artifactId>
+            <version>3.2.0</version>
+            <executions>
+              <execution>
+                <id>man-pages</id>
+                <phase>prepare-package</phase>
+                <goals>
+                  <goal>process-asciidoc</goal>
+                </goals>
+                <configuration>
+                  <backend>manpage</backend>
+                  <sourceDirectory>${dist}/adoc</sourceDirectory>
+                  <outputDirectory>${dist}/man</outputDirectory>
+                  <attributes>
+                    <reproducible>true</reproducible>
+                    <mansource>simple-failover ${project.version}</mansource>
+                  </attributes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.vafer</groupId>
+            <artifactId>jdeb</artifactId>
+            <version>1.14</version>
+            <executions>
+              <execution>
+                <id>deb</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>jdeb</goal>
+                </goals>
+                <configuration>
+                  <deb>${project.build.directory}/simple-failover_${project.version}_amd64.deb</deb>
+                  <controlDir>${project.basedir}/src/dist/deb</controlDir>
+                  <changesOut>${dist}/simple-failover.changes</changesOut>
+                  <attach>false</attach>
+                  <dataSet>
+                    <data>
+                      <type>archive</type>
+                      <src>${dist}/deb.tar</src>
+                    </data>
+                    <data>
+                      <type>link</type>
+                      <linkName>/usr/bin/sfo</linkName>
+                      <linkTarget>../lib/sfo/bin/sfo</linkTarget>
+                      <symlink>true</symlink>
+                    </data>
+                  </dataSet>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- Do the rules' tests notice when a rule is changed? it-tests/bin/mutation; not part of any other build -->
     <profile>
       <id>mutation</id>

@@ -1,0 +1,91 @@
+#!/bin/sh
+# Builds the tarball, and the file tree of the Debian package. Called by the Maven profile "dist".
+#   assemble.sh JAVA_HOME VERSION TIMESTAMP CLASS_PATH
+set -eu
+umask 022
+jdk=$1 version=$2 timestamp=$3 class_path=$4
+cd "$(dirname "$0")/../.."
+dist=$PWD/target/dist
+name=simple-failover
+
+# The jars come from Maven's class path: target/lib may still hold those of earlier builds.
+install_program() {
+    mkdir -p "$1/bin" "$1/lib/keys"
+    install -m 755 bin/sfo bin/sfo-archive "$1/bin"
+    install -m 644 "target/agent-$version.jar" "$1/lib"
+    echo "$class_path" | tr : '\n' | while IFS= read -r jar; do
+        case $jar in
+        */org/bouncycastle/*.jar) install -m 644 "$jar" "$1/lib/keys" ;;
+        *.jar) install -m 644 "$jar" "$1/lib" ;;
+        esac
+    done
+}
+
+# The repository's layout is kept, so that the links between the pages work.
+install_manual() {
+    mkdir -p "$1/agent"
+    cp ../README.md "$1"
+    cp -r docs "$1/agent"
+    cp -r "$dist/licences" "$1"
+}
+
+install_help() {
+    install -D -m 644 "$dist/completion" "$1/bash-completion/completions/sfo"
+    install -D -m 644 -t "$1/man/man1" "$dist"/man/*.1
+    gzip -9n "$1"/man/man1/*.1
+}
+
+# The licence and notice files inside each jar, and those that src/dist/licences supplies for jars without one.
+collect_licences() {
+    cp -r src/dist/licences "$dist"
+    for jar in "$1"/*.jar "$1"/keys/*.jar; do
+        directory=$dist/licences/$(basename "$jar" .jar)
+        unzip -Z1 "$jar" | grep -iE '^(META-INF/)?[^/]*(LICEN[CS]E|NOTICE|AL2\.0|LGPL2\.1)[^/]*$' |
+            xargs -r unzip -q -d "$directory" "$jar"
+    done
+}
+
+link_runtime() {
+    # jdeps finds what the product's own code uses. The libraries load the other modules, partly by reflection.
+    modules=$("$jdk/bin/jdeps" --print-module-deps --ignore-missing-deps --no-recursive \
+        "$1"/lib/agent-*.jar "$1"/lib/protocol-*.jar "$1/lib/config-$version.jar" "$1"/lib/ops-adapters-*.jar)
+    "$jdk/bin/jlink" --strip-debug --no-header-files --no-man-pages --output "$1/runtime" --add-modules \
+        "$modules,java.logging,java.management,java.naming,java.sql,java.xml,jdk.crypto.ec,jdk.jfr,jdk.unsupported"
+    "$1/runtime/bin/java" -Xshare:dump >/dev/null
+}
+
+# pack FILE DIRECTORY TAR_ARGUMENT...
+pack() {
+    file=$1 directory=$2
+    shift 2
+    tar --create --file "$file" --directory "$directory" --sort=name --owner=root:0 --group=root:0 \
+        --mode=u+w,go-w,a+rX --mtime="$timestamp" "$@"
+}
+
+tree=$dist/$name-$version
+install_program "$tree"
+collect_licences "$tree/lib"
+install_manual "$tree"
+install_help "$tree/share"
+cp -r systemd "$tree/agent"
+link_runtime "$tree"
+pack "target/$name-$version-linux-amd64.tar.gz" "$dist" --gzip "$name-$version"
+
+deb=$dist/deb
+doc=$deb/usr/share/doc/$name
+install_program "$deb/usr/lib/sfo"
+install_manual "$doc"
+install_help "$deb/usr/share"
+mkdir -p "$deb/usr/bin" "$deb/etc/sfo" "$deb/lib/systemd"
+cp -r systemd "$deb/lib/systemd/system"
+sed -i "s|/opt/sfo/bin/sfo |/usr/bin/sfo |; s|/opt/sfo/bin/|/usr/lib/sfo/bin/|; s|/opt/sfo/|/usr/share/doc/$name/|" \
+    "$deb"/lib/systemd/system/*.service
+cp src/dist/copyright "$doc"
+gzip -9n >"$doc/changelog.gz" <<CHANGELOG
+$name ($version) stable; urgency=medium
+
+  * Release $version. See agent/docs/upgrading.md for compatibility notes.
+
+ -- $(sed -n 's/^Maintainer: //p' src/dist/deb/control)  $(date --utc --rfc-email --date "$timestamp")
+CHANGELOG
+pack "$dist/deb.tar" "$deb" etc lib usr
