@@ -149,7 +149,7 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
         systems.joined(Optional.empty());
     }
 
-    /** Ends in order, within 3 s: actors, parts, hello endpoint, lock. What is served goes on. */
+    /** Stops the actors, parts and hello endpoint, and releases the lock. The groups stop only at a system shutdown. */
     @Override
     public void close() {
         systems.end();

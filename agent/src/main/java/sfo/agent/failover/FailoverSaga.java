@@ -336,6 +336,9 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
     }
 
     private void carryOut(SagaState state, SagaDecision decision) {
+        if (state.isOf(boot)) {
+            runner.shutdown.track(saga, state);
+        }
         for (SagaEffect act : decision.acts()) {
             carryOut(state, act);
         }

@@ -37,6 +37,7 @@ public final class StepRunner implements AutoCloseable {
     private final Map<String, CompletableFuture<?>> lastAsked = new ConcurrentHashMap<>();
     private final ExecutorService pool = pool();
     private final ExecutorService waits = pool();
+    final SystemShutdown shutdown = new SystemShutdown();
 
     /** How an act ended. {@code error} is empty if it is as it should be. */
     public record Outcome(String error, long millis) {
@@ -159,7 +160,7 @@ public final class StepRunner implements AutoCloseable {
     }
 
     private Void actUnless(String saga, Step step, Supplier<String> unless) throws HostException {
-        String why = unless.get();
+        String why = shutdown.hasBegun() ? "the system is shutting down" : unless.get();
         if (!why.isEmpty()) {
             throw new HostException(why);
         }
@@ -235,6 +236,11 @@ public final class StepRunner implements AutoCloseable {
 
     private static String tag(String saga, Step step) {
         return saga + "/" + step.id();
+    }
+
+    /** If the operating system is shutting down, stops the groups and blocks until that is done. */
+    public void stopGroupsAtShutdown() {
+        shutdown.run(this);
     }
 
     @Override

@@ -126,7 +126,11 @@ public final class GroupsPart implements Part {
 
     @Override
     public void close() {
-        runner.close();
+        try {
+            runner.stopGroupsAtShutdown();
+        } finally {
+            runner.close();
+        }
     }
 
     private record ToPeers(AgentContext agent) implements GroupEnvironment.Peers {

@@ -29,7 +29,10 @@ public interface Part extends AutoCloseable {
         return List.of();
     }
 
-    /** Once, when the agent ends, after its actors: in reverse order, within a second; never touches what is served. */
+    /**
+     * Called once when the agent stops, after its actors and in reverse order. Unless the operating system is shutting
+     * down, it returns within a second and does not touch what is served.
+     */
     @Override
     default void close() {}
 }

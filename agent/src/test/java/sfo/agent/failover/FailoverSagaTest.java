@@ -105,6 +105,25 @@ class FailoverSagaTest {
     }
 
     @Test
+    void aSystemShutdownClosesTheAddressFirstAndAnAgentStopTouchesNothing() {
+        Step server = new Step("server", Phase.SERVERS, new Resource.GroupHost("server"), List.of("two"), 5000, true);
+        Step jobs = new Step("jobs", Phase.SERVICES, new Resource.GroupHost("jobs"), List.of("open"), 5000, true);
+        open(start("boot"), Kind.FAILOVER, ONE, TWO, server, OPEN, jobs);
+        ended();
+        host.acts.clear();
+
+        runner.stopGroupsAtShutdown();
+        assertThat(host.changes()).isEmpty();
+
+        host.shuttingDown = true;
+        host.failing.put("revert jobs", 1);
+        runner.stopGroupsAtShutdown();
+        assertThat(runner.apply(saga, OPEN).toCompletableFuture().join().error())
+                .contains("shutting down");
+        assertThat(host.changes()).containsExactly("revert open", "revert jobs", "revert server");
+    }
+
+    @Test
     void aServerThatEndedIsStartedAgainAtTheSecondLookAndNothingElseIs() {
         Step server = new Step("server", Phase.SERVERS, new Resource.GroupHost("server"), List.of("one"), 5000, true);
         ActorRef<Command> ref = start("boot");

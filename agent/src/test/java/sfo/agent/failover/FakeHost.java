@@ -41,6 +41,13 @@ final class FakeHost implements Host {
     /** Ends processes that really run. */
     boolean endsOrphans;
 
+    boolean shuttingDown;
+
+    @Override
+    public boolean isShuttingDown(Call call) {
+        return shuttingDown;
+    }
+
     @Override
     public List<Adapter<? extends Resource>> adapters() {
         return List.of(new GroupHosts());

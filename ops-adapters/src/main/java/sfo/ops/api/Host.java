@@ -24,6 +24,11 @@ public interface Host {
         return Optional.empty();
     }
 
+    /** Whether the operating system is shutting down or rebooting. */
+    default boolean isShuttingDown(Call call) throws HostException {
+        return false;
+    }
+
     Mirror mirror();
 
     LunFiles lunFiles();

@@ -25,6 +25,7 @@ import sfo.ops.api.LunFiles;
 import sfo.ops.api.ServiceRuns;
 import sfo.ops.autoservice.VolumeServices;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Systemd;
 import sfo.ops.exec.Tools;
 import sfo.ops.faults.Faults;
 import sfo.ops.fence.FenceAgents;
@@ -159,6 +160,11 @@ public final class LinuxHost implements Host, AutoCloseable {
                 .<Adapter<? extends Resource>>map(
                         adapter -> faults.isPresent() ? faults.get().around(adapter) : adapter)
                 .toList();
+    }
+
+    @Override
+    public boolean isShuttingDown(Call call) throws HostException {
+        return Systemd.isShuttingDown(exec, call);
     }
 
     @Override

@@ -234,6 +234,11 @@ public final class VolumeBackEnds implements Mirror {
     }
 
     @Override
+    public void shutDown(String group, Volume volume, Call call) throws HostException {
+        of(volume).shutDown(group, volume, call);
+    }
+
+    @Override
     public void distrust(String group, Volume volume, Call call) throws HostException {
         of(volume).distrust(group, volume, call);
     }

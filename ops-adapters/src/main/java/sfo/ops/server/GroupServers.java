@@ -23,6 +23,7 @@ import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Systemd;
 import sfo.ops.network.Namespace;
 import sfo.protocol.model.Names;
 
@@ -35,7 +36,6 @@ import sfo.protocol.model.Names;
  */
 public final class GroupServers {
     private static final Path RUN = Path.of("/run");
-    private static final Path SYSTEMD = RUN.resolve("systemd/system");
     /** Within which a server's command begins, or never does. */
     private static final Duration START = Duration.ofSeconds(10);
     /** How often the processes of a server that starts are looked at. */
@@ -99,7 +99,7 @@ public final class GroupServers {
     public void start(Server server, List<String> command, List<Path> keep, Call call) throws HostException {
         List<String> argv = inView(server, command, keep);
         Path log = server.file("output.log");
-        if (Files.isDirectory(SYSTEMD)) {
+        if (Systemd.isRunning()) {
             exec.need(call, asUnit(server, argv, log), "");
         } else {
             exec.daemon(argv, Map.of(), log);
@@ -155,6 +155,10 @@ public final class GroupServers {
         unit.addAll(List.of("--property=StandardOutput=append:" + log, "--property=StandardError=append:" + log));
         // by default no more than some thousands, and an iSCSI server has eight for each disk
         unit.add("--property=TasksMax=infinity");
+        // By default, systemd stops the whole server when the kernel kills one client's process for lack of memory.
+        unit.add("--property=OOMPolicy=continue");
+        // Units stop in reverse order. At a system shutdown, the agent closes the address before the server stops.
+        unit.add("--property=Before=sfo-agent.service");
         unit.addAll(List.of("--setenv=LC_ALL=C", "--"));
         unit.addAll(argv);
         return unit;

@@ -147,6 +147,9 @@ public interface Mirror {
      * that were waiting for the replica complete without it. */
     default void distrust(String group, Volume volume, Call call) throws HostException {}
 
+    /** Called on the primary at a system shutdown, after the unmount. The volume keeps its role. */
+    default void shutDown(String group, Volume volume, Call call) throws HostException {}
+
     /** Bytes of a piece, as {@link #sums} has them. */
     int PIECE = 1 << 20;
 

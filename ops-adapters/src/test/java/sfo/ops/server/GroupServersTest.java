@@ -35,6 +35,7 @@ class GroupServersTest {
         Server server = new GroupServers(new Exec(), Path.of("/run/sfo")).server("office", "smb");
         assertThat(GroupServers.asUnit(server, List.of("smbd"), Path.of("/log")))
                 .startsWith("systemd-run", "--quiet", "--collect", "--unit=sfo-office-smb")
+                .contains("--property=OOMPolicy=continue")
                 .endsWith("--", "smbd");
     }
 

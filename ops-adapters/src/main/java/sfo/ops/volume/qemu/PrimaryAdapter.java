@@ -113,7 +113,12 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
                 Secondary.stopExport(side, call); // cuts whoever wrote until now
                 side.front.forget(call);
             }
+            boolean equalToReplica = side.cleanShutdown.consume(record) && !side.coreDaemon.running();
             side.save(record.role() == Role.PRIMARY ? again(side, record, resource) : promoted(side, record, resource));
+            if (equalToReplica) {
+                mirror.startCore(side, resource.volume(), call);
+                side.core.addBitmap(QemuVolume.bitmap(record.session()), call);
+            }
             serve(side, resource, call);
         });
     }

@@ -269,6 +269,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
             if (ours) {
                 backing(group, volume).remove();
             }
+            side.cleanShutdown.consume(record.get());
             side.forget();
             guard.forget();
             try {
@@ -320,6 +321,11 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     @Override
     public void disconnect(String group, Volume volume, Call call) throws HostException {
         with(group, volume.name(), side -> Primary.disconnect(side, call));
+    }
+
+    @Override
+    public void shutDown(String group, Volume volume, Call call) throws HostException {
+        with(group, volume.name(), side -> side.cleanShutdown.record(backing(group, volume), call));
     }
 
     @Override

@@ -50,6 +50,7 @@ final class QemuVolume {
     final FileSystemFreeze frozen;
     final CoreDaemon core;
     final MirrorJobs jobs;
+    final CleanShutdown cleanShutdown;
     final StallWatch stalls = new StallWatch();
     /** The bitmap of a primary whose mirror ended in order: empty for as long as both sides stay equal. */
     static final String ORDERLY = "since-orderly-end";
@@ -100,6 +101,7 @@ final class QemuVolume {
         this.frozen = new FileSystemFreeze(exec, front);
         this.core = new CoreDaemon(coreDaemon, new DaemonKeys(network.keys(), folder));
         this.jobs = new MirrorJobs(coreDaemon, network.resyncLimit());
+        this.cleanShutdown = new CleanShutdown(this, records);
     }
 
     /** The mirror's connection: a socket of the core daemon. */
