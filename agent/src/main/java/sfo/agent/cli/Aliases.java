@@ -34,6 +34,9 @@ final class Aliases {
             Form.of("setup auto-cdp NAME destroy", "cdp destroy NAME"),
             Form.of("setup auto-cdp NAME property", "cdp show NAME"),
             Form.of("show auto-cdp", "cdp show"),
+            Form.of("setup plugin install", "plugin install"),
+            Form.of("setup plugin uninstall", "plugin remove"),
+            Form.of("setup plugin remove", "plugin remove"),
             Form.of("show plugin installed", "plugin list"),
             Form.of("show plugin", "plugin list"),
             Form.of("show appliance checkpoint", "checkpoint show")));

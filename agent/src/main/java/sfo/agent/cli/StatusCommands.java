@@ -204,8 +204,8 @@ final class StatusCommands {
 
     @Command(
             name = "plugin",
-            description = "Inspect the plugins that manage each kind of resource.",
-            subcommands = PluginList.class)
+            description = "List, install and remove the plugins that manage each kind of resource.",
+            subcommands = {PluginList.class, PluginCommands.Install.class, PluginCommands.Remove.class})
     static final class Plugin extends CommandGroup {}
 
     @Command(

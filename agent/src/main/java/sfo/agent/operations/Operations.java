@@ -13,6 +13,8 @@ public interface Operations {
 
     VolumeOperations volumes();
 
+    PackageOperations packages();
+
     ShareOperations shares();
 
     TargetOperations targets();

@@ -792,6 +792,8 @@ class CommandRunnerTest {
             Map.entry("backup export", "a 17"),
             Map.entry("backup restore", "g1 a 16"),
             Map.entry("checkpoint show", "g1"),
+            Map.entry("plugin install", "Xfs"),
+            Map.entry("plugin remove", "Xfs"),
             Map.entry("plugin list", ""));
     /** Those that a person is asked about first. */
     private static final Set<String> CONFIRMED = Set.of(
@@ -808,6 +810,8 @@ class CommandRunnerTest {
             "target set",
             "target destroy",
             "domain leave",
+            "plugin install",
+            "plugin remove",
             "auto destroy",
             "cdp disable",
             "cdp resync",

@@ -48,6 +48,8 @@ final class CommandsPage {
             "setup auto-sync offsite enable",
             "setup auto-sync offsite disable",
             "setup auto-sync offsite destroy",
+            "setup plugin install simple-failover",
+            "setup plugin uninstall Xfs",
             "show plugin",
             "show plugin installed",
             "show appliance checkpoint");

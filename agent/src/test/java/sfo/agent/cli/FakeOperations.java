@@ -18,6 +18,7 @@ import sfo.agent.operations.BackupOperations;
 import sfo.agent.operations.FailoverOperations;
 import sfo.agent.operations.GroupOperations;
 import sfo.agent.operations.Operations;
+import sfo.agent.operations.PackageOperations;
 import sfo.agent.operations.ServiceOperations;
 import sfo.agent.operations.ShareOperations;
 import sfo.agent.operations.TargetOperations;
@@ -413,6 +414,13 @@ public final class FakeOperations
     @Override
     public CompletionStage<Answer> verifyBackups() {
         return note("verify", outcome);
+    }
+
+    PackageOperations packages = new FakePackages();
+
+    @Override
+    public PackageOperations packages() {
+        return packages;
     }
 
     @Override

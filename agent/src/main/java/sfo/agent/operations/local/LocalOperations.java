@@ -6,6 +6,7 @@ import sfo.agent.operations.BackupOperations;
 import sfo.agent.operations.FailoverOperations;
 import sfo.agent.operations.GroupOperations;
 import sfo.agent.operations.Operations;
+import sfo.agent.operations.PackageOperations;
 import sfo.agent.operations.ServiceOperations;
 import sfo.agent.operations.ShareOperations;
 import sfo.agent.operations.TargetOperations;
@@ -18,6 +19,7 @@ public record LocalOperations(
         GroupOperations groups,
         FailoverOperations failovers,
         VolumeOperations volumes,
+        PackageOperations packages,
         ShareOperations shares,
         TargetOperations targets,
         ServiceOperations services,
@@ -35,6 +37,7 @@ public record LocalOperations(
                 new LocalGroups(part, access, new MemberChanges(access, volumes)),
                 new LocalFailovers(agent, part, access, health, discovery),
                 volumes,
+                LocalPackages.of(agent.settings(), appliance),
                 shares,
                 new LocalTargets(part, access),
                 new LocalServices(part, access, appliance),
