@@ -98,6 +98,8 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
         hellos.start();
         try {
             parts.forEach(part -> part.open(this));
+            helloServer.serve(
+                    parts.stream().flatMap(part -> part.endpoints().stream()).toList());
             systems.start();
         } catch (RuntimeException e) {
             close();

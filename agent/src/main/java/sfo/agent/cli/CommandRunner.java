@@ -86,6 +86,7 @@ public final class CommandRunner {
                 BackupCommands.class,
                 StatusCommands.Checkpoint.class,
                 StatusCommands.Plugin.class,
+                SwitchCommands.class,
                 LauncherCommands.Agent.class,
                 LauncherCommands.Demo.class,
                 VersionCommand.class,

@@ -2,19 +2,25 @@ package sfo.agent.control;
 
 import akka.actor.typed.javadsl.ActorContext;
 import java.io.IOException;
+import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
+import sfo.agent.cli.ReadOnlyCommands;
+import sfo.agent.membership.PeerEndpoint;
 import sfo.agent.operations.Operations;
 import sfo.agent.runtime.AgentContext;
 import sfo.agent.runtime.Part;
 import sfo.agent.startup.StartRefused;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.peer.RemoteCommand;
 
 /** Runs the control socket outside the actor system, so that clients get a response while it restarts. */
 public final class ControlPart implements Part {
     private final Function<AgentContext, Supplier<Operations>> operations;
     private @Nullable ControlServer server;
+    private List<PeerEndpoint<?>> endpoints = List.of();
 
     /** @param operations as {@link ControlServer#start} wants them */
     public ControlPart(Function<AgentContext, Supplier<Operations>> operations) {
@@ -23,11 +29,27 @@ public final class ControlPart implements Part {
 
     @Override
     public void open(AgentContext agent) {
+        Supplier<Operations> supplier = operations.apply(agent);
+        endpoints = List.of(new PeerEndpoint<>(RemoteCommand.PATH, RemoteCommand.class, (caller, command) -> {
+            boolean known = agent.settings().peers().stream()
+                    .anyMatch(peer -> peer.appliance().equals(caller));
+            return known
+                    ? ReadOnlyCommands.run(command, supplier, caller)
+                    : new RemoteCommand.Output(
+                            ExitCode.REFUSED.code(),
+                            "",
+                            caller + " is not a peer of " + agent.settings().appliance() + "\n");
+        }));
         try {
-            server = ControlServer.start(agent.settings().socket(), operations.apply(agent));
+            server = ControlServer.start(agent.settings().socket(), supplier);
         } catch (IOException e) {
             throw new StartRefused("control socket " + agent.settings().socket() + ": " + e.getMessage(), e);
         }
+    }
+
+    @Override
+    public List<PeerEndpoint<?>> endpoints() {
+        return endpoints;
     }
 
     @Override

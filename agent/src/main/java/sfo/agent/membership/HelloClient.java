@@ -14,6 +14,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
@@ -28,6 +29,8 @@ public final class HelloClient implements AutoCloseable {
     private static final Duration ANSWER = Duration.ofSeconds(1);
     /** Two appliances that are very busy need longer to shake hands; of one that was dead this is how late it may be seen. */
     private static final Duration LONGEST = Duration.ofSeconds(4);
+
+    private static final Duration RESULT = Duration.ofSeconds(15);
 
     private final ExecutorService threads = Executors.newFixedThreadPool(2, task -> {
         Thread thread = new Thread(task, "hello-client");
@@ -52,8 +55,7 @@ public final class HelloClient implements AutoCloseable {
      * its words have to name it.
      */
     public CompletableFuture<Hello> ask(Settings.Peer peer) {
-        String host = peer.host().contains(":") ? "[" + peer.host() + "]" : peer.host();
-        HttpRequest request = HttpRequest.newBuilder(URI.create("https://" + host + ":" + peer.helloPort() + "/hello"))
+        HttpRequest request = HttpRequest.newBuilder(uri(peer, "/hello"))
                 .timeout(limits.getOrDefault(peer.appliance(), ANSWER))
                 .GET()
                 .build();
@@ -67,6 +69,43 @@ public final class HelloClient implements AutoCloseable {
                     }
                 })
                 .thenApply(answer -> read(peer, answer));
+    }
+
+    /**
+     * Calls a {@link PeerEndpoint}. Fails after 4 s if the agent does not accept the request, after 15 s if it sends no
+     * result, and with {@link PeerEndpoint.Unknown} if its release is too old.
+     */
+    public <R> CompletableFuture<R> post(Settings.Peer peer, String path, Object request, Class<R> result) {
+        HttpRequest post = HttpRequest.newBuilder(uri(peer, path))
+                .timeout(LONGEST)
+                .POST(HttpRequest.BodyPublishers.ofByteArray(Json.bytes(request)))
+                .build();
+        return http.sendAsync(post, HttpResponse.BodyHandlers.ofString())
+                .thenApply(answer -> Json.read(body(peer, path, answer), result))
+                .orTimeout(RESULT.toSeconds(), TimeUnit.SECONDS);
+    }
+
+    private static String body(Settings.Peer peer, String path, HttpResponse<String> answer) {
+        try {
+            String certified = Tls.commonName(
+                    (X509Certificate) answer.sslSession().orElseThrow().getPeerCertificates()[0]);
+            if (!certified.equals(peer.appliance())) {
+                throw new IOException("its address responded with the certificate of \"" + certified + "\"");
+            }
+            return switch (answer.statusCode()) {
+                case 200 -> answer.body();
+                case 404 -> throw new PeerEndpoint.Unknown(path);
+                case 503 -> throw new IOException("the agent is starting or busy");
+                default -> throw new IOException("HTTP status " + answer.statusCode());
+            };
+        } catch (IOException e) {
+            throw new CompletionException(e);
+        }
+    }
+
+    private static URI uri(Settings.Peer peer, String path) {
+        String host = peer.host().contains(":") ? "[" + peer.host() + "]" : peer.host();
+        return URI.create("https://" + host + ":" + peer.helloPort() + path);
     }
 
     private static boolean isLate(@Nullable Throwable error) {

@@ -2,19 +2,28 @@ package sfo.agent.membership;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsExchange;
 import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import sfo.agent.tls.Tls;
 import sfo.protocol.json.Json;
 import sfo.protocol.peer.Hello;
 
@@ -25,17 +34,23 @@ import sfo.protocol.peer.Hello;
 public final class HelloServer implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(HelloServer.class);
     private static final int THREADS = 8;
+    /** The other threads stay free for hellos: a busy agent must never look dead. */
+    private static final int REQUEST_THREADS = 4;
+
+    private static final int MAX_REQUEST_BYTES = 64 << 10;
 
     static {
         // seconds; one that connects and then says nothing must not keep a thread
         System.setProperty("sun.net.httpserver.maxReqTime", "5");
-        System.setProperty("sun.net.httpserver.maxRspTime", "5");
+        System.setProperty("sun.net.httpserver.maxRspTime", "20");
         // how often it looks for those; each look wakes a thread
         System.setProperty("sun.net.httpserver.timerMillis", "5000");
     }
 
     private final HttpsServer server;
     private final ExecutorService workers;
+    private final Semaphore requests = new Semaphore(REQUEST_THREADS);
+    private volatile @Nullable List<PeerEndpoint<?>> endpoints;
 
     private HelloServer(HttpsServer server, ExecutorService workers) {
         this.server = server;
@@ -67,8 +82,59 @@ public final class HelloServer implements AutoCloseable {
                 });
         workers.allowCoreThreadTimeOut(true);
         server.setExecutor(workers);
+        HelloServer started = new HelloServer(server, workers);
+        server.createContext("/", started::dispatch);
         server.start();
-        return new HelloServer(server, workers);
+        return started;
+    }
+
+    /** Until this is called, requests other than hellos are answered with status 503. */
+    public void serve(List<PeerEndpoint<?>> all) {
+        endpoints = List.copyOf(all);
+    }
+
+    private void dispatch(HttpExchange exchange) throws IOException {
+        try (exchange) {
+            List<PeerEndpoint<?>> known = endpoints;
+            if (known == null || !requests.tryAcquire()) {
+                exchange.sendResponseHeaders(503, -1);
+                return;
+            }
+            try {
+                String path = exchange.getRequestURI().getPath();
+                Optional<PeerEndpoint<?>> endpoint =
+                        known.stream().filter(one -> one.path().equals(path)).findFirst();
+                if (endpoint.isPresent() && exchange.getRequestMethod().equals("POST")) {
+                    answer((HttpsExchange) exchange, endpoint.get());
+                } else {
+                    exchange.sendResponseHeaders(endpoint.isPresent() ? 405 : 404, -1);
+                }
+            } finally {
+                requests.release();
+            }
+        } catch (RuntimeException e) {
+            log.error("failed to answer {}", exchange.getRequestURI(), e);
+            throw e;
+        }
+    }
+
+    private static void answer(HttpsExchange exchange, PeerEndpoint<?> endpoint) throws IOException {
+        String caller =
+                Tls.commonName((X509Certificate) exchange.getSSLSession().getPeerCertificates()[0]);
+        String request = new String(exchange.getRequestBody().readNBytes(MAX_REQUEST_BYTES), StandardCharsets.UTF_8);
+        Supplier<Object> work;
+        try {
+            work = endpoint.prepare(caller, request);
+        } catch (UncheckedIOException e) {
+            log.warn("{} sent a malformed request to {}: {}", caller, endpoint.path(), e.getMessage());
+            exchange.sendResponseHeaders(400, -1);
+            return;
+        }
+        // The headers go first, so that the caller can tell a slow answer from an unreachable agent.
+        exchange.getResponseHeaders().set("Content-Type", "application/json");
+        exchange.sendResponseHeaders(200, 0);
+        exchange.getResponseBody().flush();
+        exchange.getResponseBody().write(Json.bytes(work.get()));
     }
 
     private static void answer(HttpExchange exchange, Supplier<Hello> self) throws IOException {

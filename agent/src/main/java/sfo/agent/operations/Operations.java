@@ -15,6 +15,8 @@ public interface Operations {
 
     PackageOperations packages();
 
+    PeerOperations peers();
+
     ShareOperations shares();
 
     TargetOperations targets();

@@ -2,6 +2,7 @@ package sfo.agent.runtime;
 
 import akka.actor.typed.javadsl.ActorContext;
 import java.util.List;
+import sfo.agent.membership.PeerEndpoint;
 import sfo.protocol.peer.Hello;
 
 /**
@@ -18,6 +19,11 @@ public interface Part extends AutoCloseable {
      * {@code /user/agent/NAME}. If one of them is to end the agent's actor system when it stops, watch it here.
      */
     void start(ActorContext<?> context, AgentContext agent);
+
+    /** The requests of other agents that this part answers. Called once, after every part is open. */
+    default List<PeerEndpoint<?>> endpoints() {
+        return List.of();
+    }
 
     /** Whether a saga is open: as long as it is, the actor system is not restarted. Any thread; must not block. */
     default boolean openSaga() {

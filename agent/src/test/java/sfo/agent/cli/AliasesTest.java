@@ -44,6 +44,8 @@ class AliasesTest {
         "setup auto-tier cold destroy -y, auto destroy cold -y",
         "show auto-sync, auto list --sync",
         "show auto-tier --json, auto list --tier --json",
+        "setup group simple-failover g1 add-appliance c --nic eth0, group add g1 c --nic eth0",
+        "setup group simple-failover g1 remove-appliance c, group remove g1 c",
         "show plugin, plugin list",
         "show plugin installed, plugin list",
         "show appliance checkpoint g1, checkpoint show g1",

@@ -793,6 +793,7 @@ class CommandRunnerTest {
             Map.entry("backup restore", "g1 a 16"),
             Map.entry("checkpoint show", "g1"),
             Map.entry("plugin install", "Xfs"),
+            Map.entry("switch group", "g1 status"),
             Map.entry("plugin remove", "Xfs"),
             Map.entry("plugin list", ""));
     /** Those that a person is asked about first. */
@@ -818,7 +819,7 @@ class CommandRunnerTest {
             "cdp destroy");
 
     private static final Set<String> LEAD_TO_OTHERS =
-            Set.of("", "group", "share", "domain", "target", "auto", "cdp", "backup", "checkpoint", "plugin");
+            Set.of("", "group", "share", "domain", "target", "auto", "cdp", "backup", "checkpoint", "plugin", "switch");
 
     static Stream<String> everyVerbThatEnds() {
         // watch has no end; the others need no agent

@@ -19,6 +19,7 @@ import sfo.agent.operations.FailoverOperations;
 import sfo.agent.operations.GroupOperations;
 import sfo.agent.operations.Operations;
 import sfo.agent.operations.PackageOperations;
+import sfo.agent.operations.PeerOperations;
 import sfo.agent.operations.ServiceOperations;
 import sfo.agent.operations.ShareOperations;
 import sfo.agent.operations.TargetOperations;
@@ -417,6 +418,12 @@ public final class FakeOperations
     }
 
     PackageOperations packages = new FakePackages();
+    PeerOperations peers = new FakePeers(this);
+
+    @Override
+    public PeerOperations peers() {
+        return peers;
+    }
 
     @Override
     public PackageOperations packages() {

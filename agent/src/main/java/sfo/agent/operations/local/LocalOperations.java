@@ -7,6 +7,7 @@ import sfo.agent.operations.FailoverOperations;
 import sfo.agent.operations.GroupOperations;
 import sfo.agent.operations.Operations;
 import sfo.agent.operations.PackageOperations;
+import sfo.agent.operations.PeerOperations;
 import sfo.agent.operations.ServiceOperations;
 import sfo.agent.operations.ShareOperations;
 import sfo.agent.operations.TargetOperations;
@@ -20,6 +21,7 @@ public record LocalOperations(
         FailoverOperations failovers,
         VolumeOperations volumes,
         PackageOperations packages,
+        PeerOperations peers,
         ShareOperations shares,
         TargetOperations targets,
         ServiceOperations services,
@@ -38,6 +40,7 @@ public record LocalOperations(
                 new LocalFailovers(agent, part, access, health, discovery),
                 volumes,
                 LocalPackages.of(agent.settings(), appliance),
+                new LocalPeers(access.self(), agent.settings().peers(), agent.helloClient()),
                 shares,
                 new LocalTargets(part, access),
                 new LocalServices(part, access, appliance),

@@ -1,0 +1,128 @@
+package sfo.agent.cli;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import sfo.agent.operations.Operations;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.peer.RemoteCommand;
+
+/** Runs a command for {@code sfo switch group}. The agent that runs it decides what is allowed, not the caller. */
+public final class ReadOnlyCommands {
+    /** These change nothing, end by themselves, and have no argument that names a file. */
+    static final List<String> ALLOWED = List.of(
+            "status",
+            "members",
+            "check",
+            "plan",
+            "history",
+            "version",
+            "group show",
+            "share list",
+            "target list",
+            "auto list",
+            "auto show",
+            "cdp show",
+            "backup list",
+            "backup show",
+            "backup diff",
+            "checkpoint show",
+            "plugin list");
+
+    private static final Duration LIMIT = Duration.ofSeconds(12);
+    private static final int NOBODY = 65534;
+
+    private ReadOnlyCommands() {}
+
+    static boolean allows(List<String> arguments) {
+        List<String> rewritten = Aliases.rewrite(arguments);
+        return ALLOWED.stream().anyMatch(name -> Collections.indexOfSubList(rewritten, List.of(name.split(" "))) == 0);
+    }
+
+    /** Blocks until the command ends. */
+    public static RemoteCommand.Output run(RemoteCommand command, Supplier<Operations> operations, String caller) {
+        if (!allows(command.arguments())) {
+            return new RemoteCommand.Output(
+                    ExitCode.REFUSED.code(),
+                    "",
+                    "Only these read-only commands run for another appliance: " + String.join(", ", ALLOWED) + "\n");
+        }
+        Captured console = new Captured(Math.max(40, Math.min(command.width(), 500)));
+        try {
+            int exit = CommandRunner.run(command.arguments(), console, operations, NOBODY, "appliance " + caller);
+            return new RemoteCommand.Output(exit, console.out.toString(), console.err.toString());
+        } catch (Console.Gone e) {
+            return new RemoteCommand.Output(
+                    ExitCode.BUSY.code(), "", "The command did not finish within " + LIMIT.toSeconds() + " s.\n");
+        }
+    }
+
+    /** Collects the output, and offers neither prompts nor files. */
+    private static final class Captured implements Console {
+        final StringBuilder out = new StringBuilder();
+        final StringBuilder err = new StringBuilder();
+        private final int width;
+        private final CompletableFuture<Void> expired =
+                new CompletableFuture<Void>().completeOnTimeout(null, LIMIT.toSeconds(), TimeUnit.SECONDS);
+
+        Captured(int width) {
+            this.width = width;
+        }
+
+        @Override
+        public boolean canAsk() {
+            return false;
+        }
+
+        @Override
+        public boolean terminal() {
+            return false;
+        }
+
+        @Override
+        public int width() {
+            return width;
+        }
+
+        @Override
+        public Path folder() {
+            throw new Session.Usage("files cannot be read for another appliance");
+        }
+
+        @Override
+        public void out(String text) {
+            out.append(text);
+        }
+
+        @Override
+        public void err(String text) {
+            err.append(text);
+        }
+
+        @Override
+        public void live(String lines) {
+            out.append(lines);
+        }
+
+        @Override
+        public Optional<String> ask(String question) {
+            return Optional.empty();
+        }
+
+        @Override
+        public void onDetach(String text) {
+            // A read-only command leaves nothing running.
+        }
+
+        @Override
+        public CompletionStage<Void> gone() {
+            return expired;
+        }
+    }
+}
