@@ -35,6 +35,7 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
     private final Pace pace;
     private final Clock clock;
     private final SerialVault vault;
+    private final ActorRef<BackupSender.State> senderStates;
     private final Map<String, ActorRef<BackupSender.Command>> links = new HashMap<>();
     private final Map<String, BackupSender.State> peers = new HashMap<>();
     private final Map<String, NewestGood> newest = new HashMap<>();
@@ -48,6 +49,9 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
 
     /** What this appliance has now. Told at the start and after each change; the first one starts the timer's. */
     public record InventoryChanged(Inventory inventory) implements Command {}
+
+    /** An appliance was added to the peers in the settings. */
+    public record PeerAdded() implements Command {}
 
     /** Makes one now; answered when each peer has it, refuses it or can't be reached. */
     public record BackupNow(ActorRef<StatusReply<Sent>> replyTo) implements Command {}
@@ -162,20 +166,34 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
         this.vault = new SerialVault(
                 context.getSystem().dispatchers().lookup(DispatcherSelector.blocking()),
                 () -> new BackupVault(settings, clock, n -> self.tell(new Changed(n))));
-        ActorRef<BackupSender.State> states = context.messageAdapter(BackupSender.State.class, PeerState::new);
-        for (Settings.Peer peer : settings.witness() ? List.<Settings.Peer>of() : settings.servers()) {
-            Behavior<BackupSender.Command> link = BackupSender.create(settings.appliance(), peer, vault, pace, states);
-            links.put(peer.appliance(), context.spawn(link, BackupSender.name(peer.appliance())));
-        }
+        senderStates = context.messageAdapter(BackupSender.State.class, PeerState::new);
+        linkNewPeers();
         timers.startTimerWithFixedDelay(new TimeToMake(), settings.backups().every());
         timers.startTimerWithFixedDelay(new TimeToVerify(), settings.backups().verifyEvery());
         self.tell(new Start());
+    }
+
+    private void linkNewPeers() {
+        for (Settings.Peer peer : settings.witness() ? List.<Settings.Peer>of() : settings.servers()) {
+            links.computeIfAbsent(
+                    peer.appliance(),
+                    name -> getContext()
+                            .spawn(
+                                    BackupSender.create(settings.appliance(), peer, vault, pace, senderStates),
+                                    BackupSender.name(name)));
+        }
+    }
+
+    private Behavior<Command> onPeerAdded() {
+        linkNewPeers();
+        return onStart();
     }
 
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
                 .onMessage(Start.class, m -> onStart())
+                .onMessage(PeerAdded.class, m -> onPeerAdded())
                 .onMessage(InventoryChanged.class, this::onInventoryChanged)
                 .onMessage(BackupNow.class, m -> make(true, Optional.of(m.replyTo())))
                 .onMessage(TimeToMake.class, m -> make(true, Optional.empty()))

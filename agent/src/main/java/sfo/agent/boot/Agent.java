@@ -25,6 +25,7 @@ import sfo.agent.membership.HelloServer;
 import sfo.agent.membership.HelloWatch;
 import sfo.agent.membership.Membership;
 import sfo.agent.membership.PeerMessenger;
+import sfo.agent.membership.PeerRegistry;
 import sfo.agent.runtime.AgentContext;
 import sfo.agent.runtime.Part;
 import sfo.agent.startup.BootIdentity;
@@ -39,6 +40,7 @@ import sfo.protocol.peer.Hello;
 public final class Agent implements AgentContext, GroupJoiner.Surroundings, AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Agent.class);
 
+    private final PeerRegistry registry;
     private final Settings settings;
     private final List<Part> parts;
     private final String bootIdentity = BootIdentity.read();
@@ -57,12 +59,13 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
      * @param parts opened and started in this order
      * @throws StartRefused if a check fails; nothing is left running
      */
-    public static Agent start(Settings settings, List<Part> parts) {
+    public static Agent start(PeerRegistry registry, List<Part> parts) {
+        Settings settings = registry.settings();
         Tls.check(settings.tls(), settings.appliance());
         DataDirectory data = DataDirectory.open(settings.data());
         try {
             Optional<JournalRepair> repair = Journal.check(settings.data(), settings.appliance(), settings.witness());
-            Agent agent = new Agent(settings, parts, data, repair);
+            Agent agent = new Agent(registry, parts, data, repair);
             agent.open();
             return agent;
         } catch (StartRefused e) {
@@ -71,8 +74,9 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
         }
     }
 
-    private Agent(Settings settings, List<Part> parts, DataDirectory data, Optional<JournalRepair> journalRepair) {
-        this.settings = settings;
+    private Agent(PeerRegistry registry, List<Part> parts, DataDirectory data, Optional<JournalRepair> journalRepair) {
+        this.registry = registry;
+        this.settings = registry.settings();
         this.parts = List.copyOf(parts);
         this.data = data;
         this.journalRepair = journalRepair;
@@ -95,6 +99,7 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
                 repair.at(),
                 repair.found(),
                 repair.copy()));
+        registry.whenAdded(this::peerAdded);
         hellos.start();
         try {
             parts.forEach(part -> part.open(this));
@@ -108,6 +113,24 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
                     : cannotListen(
                             settings.endpoint().host(), settings.endpoint().port(), e);
         }
+    }
+
+    private void peerAdded() {
+        hellos.start();
+        tellActorsOfPeers();
+    }
+
+    void tellActorsOfPeers() {
+        ActorRef<Membership.Command> now = membership;
+        if (now != null) {
+            now.tell(new Membership.PeerAdded());
+        }
+        parts.forEach(Part::peerAdded);
+    }
+
+    @Override
+    public PeerRegistry peerRegistry() {
+        return registry;
     }
 
     private static StartRefused cannotListen(String host, int port, Exception e) {

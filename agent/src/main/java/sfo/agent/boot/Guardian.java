@@ -27,6 +27,8 @@ final class Guardian {
                 context.watch(membership);
                 known.accept(membership);
                 parts.forEach(part -> part.start(context, agent));
+                // a peer may have been added after an actor read the settings, but before it could be told
+                agent.tellActorsOfPeers();
                 // last: a part's actors are there before a peer can reach them as members
                 context.watch(context.spawn(GroupJoiner.create(agent), "joiner"));
                 return Behaviors.ignore();

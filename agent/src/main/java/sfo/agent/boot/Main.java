@@ -11,6 +11,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import sfo.agent.membership.PeerRegistry;
 import sfo.agent.runtime.Part;
 import sfo.agent.startup.NativeLibraries;
 import sfo.agent.startup.StartRefused;
@@ -113,7 +114,8 @@ public final class Main implements Runnable {
     private static void run(Settings settings, Function<Settings, List<Part>> parts) {
         long start = System.nanoTime();
         NativeLibraries.systemCalls(settings.data());
-        Agent agent = Agent.start(settings, parts.apply(settings));
+        PeerRegistry registry = new PeerRegistry(settings);
+        Agent agent = Agent.start(registry, parts.apply(registry.settings()));
         Runtime.getRuntime().addShutdownHook(new Thread(() -> end(agent), "end"));
         log.info(
                 "agent {} of {} is running{} (started in {} ms)",

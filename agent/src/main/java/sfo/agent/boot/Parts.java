@@ -21,8 +21,9 @@ final class Parts {
 
     static List<Part> of(Settings settings) {
         GroupsPart groups = new GroupsPart(host(settings));
-        return List.of(groups, new ControlPart(agent -> {
-            Operations operations = LocalOperations.of(agent, groups);
+        JoinPart join = new JoinPart();
+        return List.of(groups, join, new ControlPart(agent -> {
+            Operations operations = LocalOperations.of(agent, groups, join.service());
             return () -> {
                 groups.registry();
                 return operations;

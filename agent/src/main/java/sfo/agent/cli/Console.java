@@ -9,6 +9,11 @@ public interface Console {
     /** Whether there is somebody to answer a question. */
     boolean canAsk();
 
+    /** Whether the command runs in the operator's own process, and not in an agent. */
+    default boolean isLocal() {
+        return false;
+    }
+
     /** Whether lines can be redrawn. */
     boolean terminal();
 

@@ -109,6 +109,14 @@ public final class GroupsPart implements Part {
         agent.hellos().add(sightings);
     }
 
+    @Override
+    public void peerAdded() {
+        ActorRef<Backups.Command> vault = backups;
+        if (vault != null) {
+            vault.tell(new Backups.PeerAdded());
+        }
+    }
+
     private void known(Hello.GroupClaim claim, boolean operation) {
         claims.put(claim.group(), claim);
         open.put(claim.group(), operation);

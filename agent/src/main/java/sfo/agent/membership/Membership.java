@@ -24,8 +24,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.config.load.Settings;
@@ -49,6 +47,9 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
      */
     public record DownAppliance(String appliance) implements Command {}
 
+    /** An appliance was added to the peers in the settings. */
+    public record PeerAdded() implements Command {}
+
     private record Changed(ClusterEvent.ClusterDomainEvent event) implements Command {}
 
     private record WatcherGone(ActorRef<List<Views.MemberView>> watcher) implements Command {}
@@ -61,7 +62,7 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
     private final Consumer<List<Hello.Member>> publish;
     private final Cluster cluster;
     private final Map<String, String> names = new LinkedHashMap<>();
-    private final Set<String> witnesses;
+    private final Set<String> witnesses = new HashSet<>();
     private final Map<UniqueAddress, Member> members = new LinkedHashMap<>();
     private final Set<UniqueAddress> unreachable = new HashSet<>();
     /** By member, when that was asked for. */
@@ -87,15 +88,23 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
                 PeerMessenger.address(
                         settings.endpoint().host(), settings.endpoint().port()),
                 settings.appliance());
-        witnesses = Stream.concat(
-                        Stream.of(settings.appliance()).filter(self -> settings.witness()),
-                        settings.peers().stream().filter(Settings.Peer::witness).map(Settings.Peer::appliance))
-                .collect(Collectors.toSet());
-        settings.peers().forEach(peer -> names.put(PeerMessenger.address(peer.host(), peer.port()), peer.appliance()));
+        if (settings.witness()) {
+            witnesses.add(settings.appliance());
+        }
+        readPeers();
         cluster.subscriptions()
                 .tell(Subscribe.create(
                         context.messageAdapter(ClusterEvent.ClusterDomainEvent.class, Changed::new),
                         ClusterEvent.ClusterDomainEvent.class));
+    }
+
+    private void readPeers() {
+        for (Settings.Peer peer : settings.peers()) {
+            names.put(PeerMessenger.address(peer.host(), peer.port()), peer.appliance());
+            if (peer.witness()) {
+                witnesses.add(peer.appliance());
+            }
+        }
     }
 
     @Override
@@ -105,6 +114,7 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
                 .onMessage(Watch.class, this::watch)
                 .onMessage(WatcherGone.class, this::watcherGone)
                 .onMessage(DownAppliance.class, this::down)
+                .onMessage(PeerAdded.class, added -> peerAdded())
                 .onMessage(Changed.class, this::changed)
                 .build();
     }
@@ -174,6 +184,15 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
         } else {
             return this;
         }
+        return publishView();
+    }
+
+    private Behavior<Command> peerAdded() {
+        readPeers();
+        return publishView();
+    }
+
+    private Behavior<Command> publishView() {
         publish.accept(members.values().stream()
                 .map(member -> new Hello.Member(
                         name(member.address()),

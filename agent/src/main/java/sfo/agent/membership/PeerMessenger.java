@@ -4,11 +4,8 @@ import akka.actor.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.config.load.Settings;
@@ -18,12 +15,12 @@ import sfo.protocol.peer.PeerMessage;
 public final class PeerMessenger {
     private static final Logger log = LoggerFactory.getLogger(PeerMessenger.class);
 
-    private final Map<String, Settings.Peer> peers;
+    private final List<Settings.Peer> peers;
     private final Supplier<Optional<ActorSystem<Void>>> system;
 
     /** @param system the one that runs now; empty while it is restarted: what is sent then is lost */
     public PeerMessenger(List<Settings.Peer> peers, Supplier<Optional<ActorSystem<Void>>> system) {
-        this.peers = peers.stream().collect(Collectors.toMap(Settings.Peer::appliance, Function.identity()));
+        this.peers = peers;
         this.system = system;
     }
 
@@ -32,9 +29,13 @@ public final class PeerMessenger {
      * @throws IllegalArgumentException if {@code appliance} is no peer
      */
     public void tell(String appliance, String actorName, PeerMessage message) {
-        Settings.Peer peer = peers.get(appliance);
+        Settings.Peer peer = peers.stream()
+                .filter(known -> known.appliance().equals(appliance))
+                .findFirst()
+                .orElse(null);
         if (peer == null) {
-            throw new IllegalArgumentException("appliance \"" + appliance + "\": expected one of " + peers.keySet()
+            throw new IllegalArgumentException("appliance \"" + appliance + "\": expected one of "
+                    + peers.stream().map(Settings.Peer::appliance).toList()
                     + "; other appliances are listed under sfo.peers in the settings file");
         }
         Optional<ActorSystem<Void>> running = system.get();

@@ -17,6 +17,8 @@ public interface Operations {
 
     PeerOperations peers();
 
+    TokenOperations tokens();
+
     ShareOperations shares();
 
     TargetOperations targets();

@@ -10,12 +10,16 @@ import sfo.agent.membership.HelloClient;
 import sfo.agent.membership.HelloWatch;
 import sfo.agent.membership.Membership;
 import sfo.agent.membership.PeerMessenger;
+import sfo.agent.membership.PeerRegistry;
 import sfo.config.load.Settings;
 import sfo.protocol.control.Views;
 
 /** The services that an agent provides to its parts. All methods are thread-safe and non-blocking. */
 public interface AgentContext {
+    /** Its list of peers grows when an appliance joins. */
     Settings settings();
+
+    PeerRegistry peerRegistry();
 
     String version();
 

@@ -25,6 +25,9 @@ public interface Part extends AutoCloseable {
         return List.of();
     }
 
+    /** An appliance was added to the peers in the settings. Any thread; must not block. */
+    default void peerAdded() {}
+
     /** Whether a saga is open: as long as it is, the actor system is not restarted. Any thread; must not block. */
     default boolean openSaga() {
         return false;

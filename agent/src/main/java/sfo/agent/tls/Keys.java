@@ -12,6 +12,7 @@ import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
+import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -57,12 +58,7 @@ public final class Keys {
      * @throws StartRefused if half of a pair exists, or the folder can't be written
      */
     public static void make(Path folder, List<String> appliances) {
-        appliances.forEach(name -> Names.appliance("appliance", name));
-        for (String name : appliances) {
-            if (name.equalsIgnoreCase("ca")) {
-                throw new Invalid("appliance", name, "another name; ca.key and ca.crt are the files of the CA");
-            }
-        }
+        appliances.forEach(Keys::checkName);
         try {
             Files.createDirectories(folder);
             Authority authority = authority(folder);
@@ -74,12 +70,42 @@ public final class Keys {
                     write(
                             certificate,
                             "CERTIFICATE",
-                            member(authority, appliance, pair).getEncoded());
+                            member(authority, appliance, pair.getPublic()).getEncoded());
                     write(key, "PRIVATE KEY", pair.getPrivate().getEncoded());
                 }
             }
         } catch (IOException | GeneralSecurityException | OperatorCreationException e) {
             throw new StartRefused("cannot create keys in " + folder + ": " + e, e);
+        }
+    }
+
+    /** @throws Invalid unless an appliance's files can have this name */
+    public static String checkName(String name) {
+        if (Names.appliance("appliance", name).equalsIgnoreCase("ca")) {
+            throw new Invalid("appliance", name, "another name; ca.key and ca.crt are the files of the CA");
+        }
+        return name;
+    }
+
+    /** Writes a new private key, and returns its public key. */
+    public static PublicKey makeKey(Path file) throws IOException, GeneralSecurityException {
+        KeyPair pair = pair();
+        write(file, "PRIVATE KEY", pair.getPrivate().getEncoded());
+        return pair.getPublic();
+    }
+
+    public static void writeCertificate(Path file, byte[] der) throws IOException {
+        write(file, "CERTIFICATE", der);
+    }
+
+    /** A member certificate for a key that was made elsewhere. */
+    static X509Certificate certify(Path authorityKey, Path authorityCertificate, String appliance, PublicKey key)
+            throws IOException, GeneralSecurityException {
+        try {
+            Authority authority = new Authority(Pem.key(authorityKey), Pem.certificate(authorityCertificate));
+            return member(authority, Names.appliance("appliance", appliance), key);
+        } catch (OperatorCreationException e) {
+            throw new GeneralSecurityException("cannot sign with " + authorityKey, e);
         }
     }
 
@@ -95,7 +121,7 @@ public final class Keys {
         KeyPair pair = pair();
         X500Name name =
                 new X500Name("CN=simple-failover authority " + new BigInteger(48, new SecureRandom()).toString(36));
-        X509v3CertificateBuilder builder = builder(name, name, pair)
+        X509v3CertificateBuilder builder = builder(name, name, pair.getPublic())
                 .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
                 .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
         X509Certificate certificate = sign(builder, pair.getPrivate());
@@ -104,11 +130,11 @@ public final class Keys {
         return new Authority(pair.getPrivate(), certificate);
     }
 
-    private static X509Certificate member(Authority authority, String appliance, KeyPair pair)
+    private static X509Certificate member(Authority authority, String appliance, PublicKey key)
             throws CertIOException, GeneralSecurityException, OperatorCreationException {
         X500Name issuer = X500Name.getInstance(
                 authority.certificate().getSubjectX500Principal().getEncoded());
-        X509v3CertificateBuilder builder = builder(issuer, new X500Name("CN=" + appliance), pair)
+        X509v3CertificateBuilder builder = builder(issuer, new X500Name("CN=" + appliance), key)
                 .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
                 .addExtension(
                         Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature | KeyUsage.keyEncipherment))
@@ -122,7 +148,7 @@ public final class Keys {
         return sign(builder, authority.key());
     }
 
-    private static X509v3CertificateBuilder builder(X500Name issuer, X500Name subject, KeyPair pair) {
+    private static X509v3CertificateBuilder builder(X500Name issuer, X500Name subject, PublicKey key) {
         // an hour back: the appliances' clocks may differ
         Instant from = Instant.now().truncatedTo(ChronoUnit.SECONDS).minus(1, ChronoUnit.HOURS);
         return new JcaX509v3CertificateBuilder(
@@ -131,7 +157,7 @@ public final class Keys {
                 Date.from(from),
                 Date.from(from.plus(YEARS * 365, ChronoUnit.DAYS)),
                 subject,
-                pair.getPublic());
+                key);
     }
 
     private static X509Certificate sign(X509v3CertificateBuilder builder, PrivateKey key)

@@ -73,25 +73,51 @@ public final class Tls {
 
     /** For the hello endpoint, both sides: trusts members' certificates of our authority, whatever host they are on. */
     public static SSLContext context(Settings.Tls files) {
+        return context(files, false);
+    }
+
+    private static SSLContext context(Settings.Tls files, boolean sendAuthority) {
         try {
+            X509Certificate certificate = Pem.certificate(files.certificate());
+            X509Certificate authority = Pem.certificate(files.authority());
             KeyStore own = store();
-            own.setKeyEntry("own", Pem.key(files.key()), new char[0], new X509Certificate[] {
-                Pem.certificate(files.certificate())
-            });
+            own.setKeyEntry(
+                    "own",
+                    Pem.key(files.key()),
+                    new char[0],
+                    sendAuthority
+                            ? new X509Certificate[] {certificate, authority}
+                            : new X509Certificate[] {certificate});
             KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
             keys.init(own, new char[0]);
-            KeyStore trusted = store();
-            trusted.setCertificateEntry("authority", Pem.certificate(files.authority()));
-            TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            trust.init(trusted);
             SSLContext context = SSLContext.getInstance("TLSv1.3");
-            context.init(
-                    keys.getKeyManagers(),
-                    new TrustManager[] {new Members((X509TrustManager) trust.getTrustManagers()[0])},
-                    null);
+            context.init(keys.getKeyManagers(), new TrustManager[] {new Members(trusting(authority))}, null);
             return context;
         } catch (IOException | GeneralSecurityException e) {
             throw new StartRefused("cannot use the keys in " + files + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** For the join port, whose clients know only the CA's fingerprint. */
+    public static SSLContext contextWithAuthority(Settings.Tls files) {
+        return context(files, true);
+    }
+
+    static X509TrustManager trusting(X509Certificate authority) throws IOException, GeneralSecurityException {
+        KeyStore trusted = store();
+        trusted.setCertificateEntry("authority", authority);
+        TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        trust.init(trusted);
+        return (X509TrustManager) trust.getTrustManagers()[0];
+    }
+
+    /** @throws IOException unless {@code key} is the private key of the CA */
+    public static void checkAuthorityKey(Path key, Path authority) throws IOException {
+        if (!Files.exists(key)) {
+            throw new IOException("the CA's key " + key + " does not exist; restore it from your copy");
+        }
+        if (!belongTogether(Pem.key(key), Pem.certificate(authority))) {
+            throw new IOException(key + " is not the key of the CA in " + authority);
         }
     }
 
@@ -178,7 +204,7 @@ public final class Tls {
     }
 
     /** The chain is checked as always; in place of a host's name it is the member's name that has to be in it. */
-    private static final class Members extends X509ExtendedTrustManager {
+    static final class Members extends X509ExtendedTrustManager {
         private final X509TrustManager chains;
 
         Members(X509TrustManager chains) {

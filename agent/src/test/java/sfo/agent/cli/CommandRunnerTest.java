@@ -793,6 +793,8 @@ class CommandRunnerTest {
             Map.entry("backup restore", "g1 a 16"),
             Map.entry("checkpoint show", "g1"),
             Map.entry("plugin install", "Xfs"),
+            Map.entry("token create", ""),
+            Map.entry("token revoke", ""),
             Map.entry("switch group", "g1 status"),
             Map.entry("plugin remove", "Xfs"),
             Map.entry("plugin list", ""));
@@ -818,12 +820,23 @@ class CommandRunnerTest {
             "cdp resync",
             "cdp destroy");
 
-    private static final Set<String> LEAD_TO_OTHERS =
-            Set.of("", "group", "share", "domain", "target", "auto", "cdp", "backup", "checkpoint", "plugin", "switch");
+    private static final Set<String> LEAD_TO_OTHERS = Set.of(
+            "",
+            "group",
+            "share",
+            "domain",
+            "target",
+            "auto",
+            "cdp",
+            "backup",
+            "checkpoint",
+            "plugin",
+            "switch",
+            "token");
 
     static Stream<String> everyVerbThatEnds() {
         // watch has no end; the others need no agent
-        Set<String> apart = Set.of("watch", "agent", "agent keys", "demo", "help", "version");
+        Set<String> apart = Set.of("watch", "agent", "agent keys", "init", "join", "demo", "help", "version");
         return everyVerb().filter(verb -> !LEAD_TO_OTHERS.contains(verb) && !apart.contains(verb));
     }
 

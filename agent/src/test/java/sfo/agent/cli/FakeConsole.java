@@ -25,6 +25,7 @@ public final class FakeConsole implements Console {
     final CompletableFuture<Void> gone = new CompletableFuture<>();
     String detach = "";
     boolean terminal;
+    boolean local;
 
     private final boolean canAsk;
     private final Deque<String> answers;
@@ -55,6 +56,11 @@ public final class FakeConsole implements Console {
     @Override
     public boolean canAsk() {
         return canAsk;
+    }
+
+    @Override
+    public boolean isLocal() {
+        return local;
     }
 
     @Override

@@ -23,6 +23,7 @@ import sfo.agent.operations.PeerOperations;
 import sfo.agent.operations.ServiceOperations;
 import sfo.agent.operations.ShareOperations;
 import sfo.agent.operations.TargetOperations;
+import sfo.agent.operations.TokenOperations;
 import sfo.agent.operations.VolumeOperations;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
@@ -419,6 +420,11 @@ public final class FakeOperations
 
     PackageOperations packages = new FakePackages();
     PeerOperations peers = new FakePeers(this);
+
+    @Override
+    public TokenOperations tokens() {
+        return new FakeTokens();
+    }
 
     @Override
     public PeerOperations peers() {

@@ -39,7 +39,7 @@ class ManualTest {
 
     /** These need a file or a third appliance that the fake agent lacks, so they are parsed but not run. */
     private static final Pattern PARSED_ONLY =
-            Pattern.compile("sfo (share import|group replace|backup export|backup restore) .*");
+            Pattern.compile("sfo (init|join)( .*)?|sfo (share import|group replace|backup export|backup restore) .*");
 
     @Test
     void readmeHasAtMostAThousandWords() throws IOException {

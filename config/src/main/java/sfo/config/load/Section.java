@@ -258,7 +258,7 @@ final class Section {
         }
     }
 
-    private static String reachable(String key, String text) {
+    static String reachable(String key, String text) {
         var address = Cidr.literal(key, text);
         if (address.isAnyLocalAddress() || address.isMulticastAddress()) {
             throw new Invalid(key, text, "a host address, not a wildcard or multicast address");

@@ -19,6 +19,7 @@ import java.util.Optional;
  * @param resyncLimit bytes a second, per volume, that are copied to a replica that is behind; 0: no limit
  * @param snapshotEvery how often a volume that is replicated by snapshots is sent what changed
  * @param kernelNbd whether mirrored volumes are devices of the kernel's NBD client, where it has one, and not files by FUSE
+ * @param joining how further appliances join
  */
 public record Settings(
         String appliance,
@@ -35,9 +36,46 @@ public record Settings(
         boolean witness,
         long resyncLimit,
         Duration snapshotEvery,
-        boolean kernelNbd) {
+        boolean kernelNbd,
+        Joining joining) {
     /** Where nothing else is said. */
     public static final Duration SNAPSHOT_EVERY = Duration.ofSeconds(30);
+
+    /** Settings whose peers are all listed in the file. */
+    public Settings(
+            String appliance,
+            Path data,
+            Path run,
+            Path socket,
+            Endpoint endpoint,
+            Tls tls,
+            List<Peer> peers,
+            List<String> witnesses,
+            Adapters adapters,
+            String mirrorAddress,
+            Backups backups,
+            boolean witness,
+            long resyncLimit,
+            Duration snapshotEvery,
+            boolean kernelNbd) {
+        this(
+                appliance,
+                data,
+                run,
+                socket,
+                endpoint,
+                tls,
+                peers,
+                witnesses,
+                adapters,
+                mirrorAddress,
+                backups,
+                witness,
+                resyncLimit,
+                snapshotEvery,
+                kernelNbd,
+                new Joining(Optional.empty(), Optional.empty(), Joining.PORT));
+    }
 
     /** Of an agent that can serve. */
     public Settings(
@@ -68,6 +106,36 @@ public record Settings(
                 0,
                 SNAPSHOT_EVERY,
                 true);
+    }
+
+    /** The list is not copied: a running agent passes a thread-safe view that grows when an appliance joins. */
+    public Settings withPeers(List<Peer> others) {
+        return new Settings(
+                appliance,
+                data,
+                run,
+                socket,
+                endpoint,
+                tls,
+                others,
+                witnesses,
+                adapters,
+                mirrorAddress,
+                backups,
+                witness,
+                resyncLimit,
+                snapshotEvery,
+                kernelNbd,
+                joining);
+    }
+
+    /**
+     * @param peersFile where the agent records appliances that joined; if empty, it accepts none
+     * @param authorityKey the CA's private key, on the appliance that issues join tokens
+     * @param port where that appliance listens while a token is valid
+     */
+    public record Joining(Optional<Path> peersFile, Optional<Path> authorityKey, int port) {
+        public static final int PORT = 7802;
     }
 
     /** Where this agent is reached: Artery's port and the hello endpoint's. */

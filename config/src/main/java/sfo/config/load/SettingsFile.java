@@ -120,7 +120,8 @@ public final class SettingsFile {
         }
         Settings.Endpoint endpoint = endpoint(sfo.section("endpoint"));
         Settings.Tls tls = tls(sfo.section("tls"));
-        List<Settings.Peer> peers = peers(sfo, appliance, endpoint);
+        Settings.Joining joining = joining(sfo.section("join"), endpoint);
+        List<Settings.Peer> peers = peers(sfo, appliance, endpoint, joining.peersFile());
         String mirrorAddress = sfo.address("mirror-address");
         List<String> witnesses = sfo.addresses("witnesses");
         if (witnesses.contains(endpoint.host()) || witnesses.contains(mirrorAddress)) {
@@ -159,7 +160,23 @@ public final class SettingsFile {
                 witness,
                 resyncLimit,
                 snapshotEvery,
-                kernelNbd);
+                kernelNbd,
+                joining);
+    }
+
+    private static Settings.Joining joining(Section section, Settings.Endpoint endpoint) {
+        Settings.Joining joining = new Settings.Joining(
+                section.optionalPath("peers-file"), section.optionalPath("authority-key"), section.port("port"));
+        if (joining.authorityKey().isPresent()) {
+            if (joining.peersFile().isEmpty()) {
+                section.problem("peers-file", "a file for the appliances that join, because authority-key is set");
+            }
+            if (joining.port() == endpoint.port() || joining.port() == endpoint.helloPort()) {
+                section.problem("port", "a port other than endpoint.port and endpoint.hello-port");
+            }
+        }
+        section.unknownKeys();
+        return joining;
     }
 
     private static Settings.Endpoint endpoint(Section section) {
@@ -179,31 +196,46 @@ public final class SettingsFile {
         return tls;
     }
 
-    private static List<Settings.Peer> peers(Section sfo, String appliance, Settings.Endpoint endpoint) {
+    private List<Settings.Peer> peers(
+            Section sfo, String appliance, Settings.Endpoint endpoint, Optional<Path> peersFile) {
+        List<Section> sections = new ArrayList<>();
+        if (sfo.has("peers") || peersFile.isEmpty()) {
+            sections.addAll(sfo.sections("peers", "a list of all other appliances: peers = [ { … } ]"));
+        }
+        List<String> listed =
+                sections.stream().map(section -> section.name("appliance")).toList();
+        peersFile.ifPresent(path -> PeersFile.sections(path, problems).stream()
+                .filter(section -> !listed.contains(section.name("appliance")))
+                .forEach(sections::add));
         List<Settings.Peer> peers = new ArrayList<>();
         Map<String, String> taken = new HashMap<>();
         taken.put(appliance.toLowerCase(Locale.ROOT), "this appliance");
         taken.put(endpoint.host() + " " + endpoint.port(), "this appliance");
         taken.put(endpoint.host() + " " + endpoint.helloPort(), "this appliance");
-        for (Section section : sfo.sections("peers", "a list of all other appliances: peers = [ { … } ]")) {
-            String name = section.name("appliance");
-            String host = section.address("host");
-            int port = section.port("port");
-            int helloPort = section.port("hello-port");
-            String mirrorAddress = section.has("mirror-address") ? section.address("mirror-address") : host;
-            boolean witness = section.has("witness") && section.flag("witness");
-            Optional<Settings.Fence> fence =
-                    section.has("fence") ? Optional.of(fence(section.section("fence"))) : Optional.empty();
-            section.unknownKeys();
-            uniqueName(section, name, taken);
-            unique(section, "port", host + " " + port, name, taken);
-            unique(section, "hello-port", host + " " + helloPort, name, taken);
-            peers.add(new Settings.Peer(name, host, port, helloPort, mirrorAddress, witness, fence));
+        for (Section section : sections) {
+            Settings.Peer peer = peer(section);
+            uniqueName(section, peer.appliance(), taken);
+            unique(section, "port", peer.host() + " " + peer.port(), peer.appliance(), taken);
+            unique(section, "hello-port", peer.host() + " " + peer.helloPort(), peer.appliance(), taken);
+            peers.add(peer);
         }
-        if (peers.isEmpty() && sfo.has("peers")) {
+        if (peers.isEmpty() && sfo.has("peers") && peersFile.isEmpty()) {
             sfo.problem("peers", "at least one other appliance to fail over to");
         }
         return peers;
+    }
+
+    private static Settings.Peer peer(Section section) {
+        String name = section.name("appliance");
+        String host = section.address("host");
+        int port = section.port("port");
+        int helloPort = section.port("hello-port");
+        String mirrorAddress = section.has("mirror-address") ? section.address("mirror-address") : host;
+        boolean witness = section.has("witness") && section.flag("witness");
+        Optional<Settings.Fence> fence =
+                section.has("fence") ? Optional.of(fence(section.section("fence"))) : Optional.empty();
+        section.unknownKeys();
+        return new Settings.Peer(name, host, port, helloPort, mirrorAddress, witness, fence);
     }
 
     private static Settings.Fence fence(Section section) {

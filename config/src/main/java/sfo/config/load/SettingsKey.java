@@ -39,6 +39,17 @@ public enum SettingsKey {
             "adapters.embedded",
             "Unset",
             "Simulate all resources with files in this directory. Needs no root"),
+    JOIN_PEERS_FILE(
+            Area.APPLIANCE,
+            "join.peers-file",
+            "Unset",
+            "The file in which the agent records [appliances that join](#appliances-that-join). If unset, it accepts none"),
+    JOIN_AUTHORITY_KEY(
+            Area.APPLIANCE,
+            "join.authority-key",
+            "Unset",
+            "The CA's private key. Only an appliance that has it issues join tokens"),
+    JOIN_PORT(Area.APPLIANCE, "join.port", "`7802`", "The port on which that appliance listens while a token is valid"),
     PEERS_APPLIANCE(Area.PEERS, "peers.appliance", "Required", "The peer's name"),
     PEERS_HOST(Area.PEERS, "peers.host", "Required", "The peer's `endpoint.host`"),
     PEERS_PORT(Area.PEERS, "peers.port", "Required", "The peer's `endpoint.port`"),

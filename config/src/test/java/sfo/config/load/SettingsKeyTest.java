@@ -78,6 +78,8 @@ class SettingsKeyTest {
             case SOCKET -> "`" + loaded.run().relativize(loaded.socket()) + "` in `run`";
             case WITNESSES -> loaded.witnesses().isEmpty() ? "Empty" : "";
             case ADAPTERS_EMBEDDED -> loaded.adapters().embedded().isEmpty() ? "Unset" : "";
+            case JOIN_PEERS_FILE -> loaded.joining().peersFile().isEmpty() ? "Unset" : "";
+            case JOIN_AUTHORITY_KEY -> loaded.joining().authorityKey().isEmpty() ? "Unset" : "";
             case PEERS_MIRROR_ADDRESS -> peer.mirrorAddress().equals(peer.host()) ? "The peer's `host`" : "";
             case PEERS_FENCE_OPTIONS -> fence.options().isEmpty() ? "Empty" : "";
             case PEERS_FENCE_SECRETS -> fence.secrets().isEmpty() ? "Unset" : "";

@@ -41,7 +41,7 @@ public final class Pair implements AutoCloseable {
     public final World world;
     private final EmbeddedClient client;
 
-    private Pair(List<Appliance> all, World world) {
+    Pair(List<Appliance> all, World world) {
         this.all = List.copyOf(all);
         this.a = all.get(0);
         this.b = all.get(1);

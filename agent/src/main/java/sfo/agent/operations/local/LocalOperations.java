@@ -1,6 +1,8 @@
 package sfo.agent.operations.local;
 
+import java.util.Optional;
 import sfo.agent.group.GroupsPart;
+import sfo.agent.join.JoinService;
 import sfo.agent.operations.ApplianceOperations;
 import sfo.agent.operations.BackupOperations;
 import sfo.agent.operations.FailoverOperations;
@@ -11,6 +13,7 @@ import sfo.agent.operations.PeerOperations;
 import sfo.agent.operations.ServiceOperations;
 import sfo.agent.operations.ShareOperations;
 import sfo.agent.operations.TargetOperations;
+import sfo.agent.operations.TokenOperations;
 import sfo.agent.operations.VolumeOperations;
 import sfo.agent.runtime.AgentContext;
 
@@ -22,12 +25,13 @@ public record LocalOperations(
         VolumeOperations volumes,
         PackageOperations packages,
         PeerOperations peers,
+        TokenOperations tokens,
         ShareOperations shares,
         TargetOperations targets,
         ServiceOperations services,
         BackupOperations backups)
         implements Operations {
-    public static Operations of(AgentContext agent, GroupsPart part) {
+    public static Operations of(AgentContext agent, GroupsPart part, Optional<JoinService> join) {
         GroupAccess access = new GroupAccess(agent, part);
         HealthChecks health = new HealthChecks(part, access);
         Discovery discovery = new Discovery(part.runner(), access);
@@ -41,6 +45,7 @@ public record LocalOperations(
                 volumes,
                 LocalPackages.of(agent.settings(), appliance),
                 new LocalPeers(access.self(), agent.settings().peers(), agent.helloClient()),
+                new LocalTokens(join),
                 shares,
                 new LocalTargets(part, access),
                 new LocalServices(part, access, appliance),

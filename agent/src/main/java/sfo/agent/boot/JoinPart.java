@@ -1,0 +1,51 @@
+package sfo.agent.boot;
+
+import akka.actor.typed.javadsl.ActorContext;
+import java.time.Clock;
+import java.util.List;
+import java.util.Optional;
+import sfo.agent.join.JoinService;
+import sfo.agent.membership.Introductions;
+import sfo.agent.membership.PeerEndpoint;
+import sfo.agent.runtime.AgentContext;
+import sfo.agent.runtime.Part;
+import sfo.config.load.Settings;
+
+/** Lets appliances join: exchanges introductions with the peers and, where the CA's key is, redeems tokens. */
+final class JoinPart implements Part {
+    private List<PeerEndpoint<?>> endpoints = List.of();
+    private Optional<JoinService> service = Optional.empty();
+
+    @Override
+    public void open(AgentContext agent) {
+        Settings.Joining joining = agent.settings().joining();
+        if (joining.peersFile().isPresent()) {
+            Introductions introductions = new Introductions(agent.peerRegistry(), agent.helloClient());
+            agent.hellos().add(introductions::sighted);
+            endpoints = List.of(introductions.endpoint());
+        }
+        if (joining.authorityKey().isPresent()) {
+            service = Optional.of(JoinService.start(agent.peerRegistry(), Clock.systemUTC()));
+        }
+    }
+
+    /** Empty unless this appliance issues tokens. */
+    Optional<JoinService> service() {
+        return service;
+    }
+
+    @Override
+    public List<PeerEndpoint<?>> endpoints() {
+        return endpoints;
+    }
+
+    @Override
+    public void start(ActorContext<?> context, AgentContext agent) {
+        // It has no actors.
+    }
+
+    @Override
+    public void close() {
+        service.ifPresent(JoinService::close);
+    }
+}

@@ -1,0 +1,96 @@
+package sfo.agent.join;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.SecureRandom;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import sfo.agent.tls.PinnedAuthority;
+import sfo.config.load.Settings;
+import sfo.ops.exec.Durable;
+import sfo.protocol.json.Json;
+
+/** The unused join tokens, in a file beside the peers file. Only the hashes of their secrets are stored. Not thread-safe. */
+final class TokenStore {
+    static final String FILE = "join-tokens.json";
+
+    /** @param replaces the known appliance that may join again, if the token is for that */
+    record Entry(String sha256, Instant expires, Optional<String> replaces) {}
+
+    record Content(List<Entry> tokens) {}
+
+    private final Settings settings;
+    private final Path file;
+    private final Clock clock;
+
+    TokenStore(Settings settings, Clock clock) {
+        this.settings = settings;
+        this.file = settings.joining().peersFile().orElseThrow().resolveSibling(FILE);
+        this.clock = clock;
+    }
+
+    JoinToken.Issued issue(Duration validity, Optional<String> replaces) throws IOException {
+        byte[] random = new byte[16];
+        new SecureRandom().nextBytes(random);
+        JoinToken token = new JoinToken(
+                HexFormat.of().formatHex(random),
+                PinnedAuthority.fingerprint(settings.tls().authority()),
+                settings.endpoint().host(),
+                settings.joining().port());
+        Instant expires = clock.instant().plus(validity).truncatedTo(ChronoUnit.SECONDS);
+        List<Entry> entries = valid();
+        entries.add(new Entry(hash(token.secret()), expires, replaces));
+        write(entries);
+        return new JoinToken.Issued(token.text(), expires);
+    }
+
+    /** Empty if the token is unknown, used, revoked or expired. */
+    Optional<Entry> find(String secret) throws IOException {
+        String hash = hash(secret);
+        return valid().stream().filter(entry -> entry.sha256().equals(hash)).findFirst();
+    }
+
+    /** Returns how many valid tokens matched. The removal is on disk when this returns. */
+    int remove(Predicate<Entry> matching) throws IOException {
+        List<Entry> entries = valid();
+        int before = entries.size();
+        entries.removeIf(matching);
+        write(entries);
+        return before - entries.size();
+    }
+
+    List<Entry> valid() throws IOException {
+        if (!Files.exists(file)) {
+            return new ArrayList<>();
+        }
+        Instant now = clock.instant();
+        return Json.MAPPER.readValue(file.toFile(), Content.class).tokens().stream()
+                .filter(entry -> now.isBefore(entry.expires()))
+                .collect(Collectors.toCollection(ArrayList::new));
+    }
+
+    private void write(List<Entry> entries) throws IOException {
+        Durable.write(file, Json.bytes(new Content(entries)));
+    }
+
+    private static String hash(String secret) {
+        try {
+            return HexFormat.of()
+                    .formatHex(MessageDigest.getInstance("SHA-256").digest(secret.getBytes(StandardCharsets.UTF_8)));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every JDK has SHA-256", e);
+        }
+    }
+}

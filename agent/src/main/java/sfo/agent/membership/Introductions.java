@@ -1,0 +1,82 @@
+package sfo.agent.membership;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.config.load.Settings;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.peer.Introduction;
+
+/**
+ * Makes an appliance known to its peers. A new appliance learns all earlier ones when it joins, and introduces itself to
+ * each whenever that peer has started, so a peer that was down during the join catches up.
+ */
+public final class Introductions {
+    private static final Logger log = LoggerFactory.getLogger(Introductions.class);
+
+    private final PeerRegistry registry;
+    private final HelloClient client;
+    /** By peer, the uid of the actor system that was last told. */
+    private final Map<String, Long> told = new ConcurrentHashMap<>();
+
+    public Introductions(PeerRegistry registry, HelloClient client) {
+        this.registry = registry;
+        this.client = client;
+    }
+
+    /** Does not block. A failed attempt is repeated at the next sighting. */
+    public void sighted(HelloWatch.Sighting sighting) {
+        sighting.hello()
+                .ifPresent(hello -> registry.find(hello.appliance()).ifPresent(peer -> introduce(peer, hello.uid())));
+    }
+
+    private void introduce(Settings.Peer peer, long uid) {
+        if (Objects.equals(told.put(peer.appliance(), uid), uid)) {
+            return;
+        }
+        var unused = client.post(peer, Introduction.PATH, registry.self(), Introduction.Reply.class)
+                .whenComplete((reply, error) -> {
+                    if (error == null) {
+                        if (!reply.refusal().isEmpty()) {
+                            log.warn(
+                                    "{} does not accept this appliance as a peer: {}",
+                                    peer.appliance(),
+                                    reply.refusal());
+                        }
+                    } else if (error.getCause() instanceof PeerEndpoint.Unknown) {
+                        log.info("{} does not learn peers, so its settings must list this appliance", peer.appliance());
+                    } else {
+                        log.info("cannot introduce this appliance to {} yet: {}", peer.appliance(), error.getMessage());
+                        told.remove(peer.appliance(), uid);
+                    }
+                });
+    }
+
+    public PeerEndpoint<Introduction> endpoint() {
+        return new PeerEndpoint<>(Introduction.PATH, Introduction.class, this::receive);
+    }
+
+    /** A known peer's addresses are never changed. */
+    public synchronized Introduction.Reply receive(String caller, Introduction introduction) {
+        if (!caller.equals(introduction.appliance())) {
+            return new Introduction.Reply(
+                    "the certificate of " + caller + " cannot introduce " + introduction.appliance());
+        }
+        try {
+            if (registry.find(caller).isEmpty()) {
+                registry.add(PeerRegistry.peer(introduction));
+            }
+            return new Introduction.Reply("");
+        } catch (Invalid e) {
+            log.warn("refused {} as a peer: {}", caller, e.getMessage());
+            return new Introduction.Reply(String.valueOf(e.getMessage()));
+        } catch (IOException e) {
+            // The failed request makes the caller try again.
+            throw new UncheckedIOException("cannot record the peer " + caller, e);
+        }
+    }
+}

@@ -1,0 +1,92 @@
+package sfo.agent.tls;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.PublicKey;
+import java.security.cert.X509Certificate;
+import java.security.interfaces.RSAPublicKey;
+import java.security.spec.X509EncodedKeySpec;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.protocol.model.Invalid;
+
+/**
+ * Signs a member certificate in a short-lived JVM. The agent's own class path omits Bouncy Castle, which would cost it
+ * memory for as long as it runs.
+ */
+public final class CertificateSigner {
+    private static final Duration LIMIT = Duration.ofSeconds(18);
+    private static final int LEAST_BITS = 2048;
+
+    private CertificateSigner() {}
+
+    /**
+     * @param publicKey Base64 of its X.509 encoding
+     * @return the certificate, as Base64 of its DER encoding
+     * @throws Invalid unless it is an RSA key of at least 2048 bits
+     */
+    public static String sign(Path authorityKey, Path authority, String appliance, String publicKey)
+            throws HostException {
+        parse(publicKey);
+        List<String> argv = List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
+                "-XX:-UsePerfData",
+                "-Xmx64m",
+                "-cp",
+                classPath(),
+                CertificateSigner.class.getName(),
+                authorityKey.toString(),
+                authority.toString(),
+                appliance);
+        // The JVM may print warnings before the certificate.
+        List<String> lines =
+                new Exec().need(Call.within(LIMIT), argv, publicKey).lines().toList();
+        return lines.get(lines.size() - 1);
+    }
+
+    /** Adds the directory {@code keys} beside the agent's libraries. */
+    private static String classPath() {
+        String own = System.getProperty("java.class.path");
+        return Stream.concat(
+                        Stream.of(own),
+                        Stream.of(own.split(File.pathSeparator))
+                                .map(entry -> Path.of(entry).toAbsolutePath().resolveSibling("keys"))
+                                .distinct()
+                                .filter(Files::isDirectory)
+                                .map(directory -> directory + "/*"))
+                .collect(Collectors.joining(File.pathSeparator));
+    }
+
+    private static PublicKey parse(String text) {
+        try {
+            PublicKey key = KeyFactory.getInstance("RSA")
+                    .generatePublic(new X509EncodedKeySpec(Base64.getDecoder().decode(text)));
+            if (((RSAPublicKey) key).getModulus().bitLength() >= LEAST_BITS) {
+                return key;
+            }
+        } catch (GeneralSecurityException | IllegalArgumentException e) {
+            throw new Invalid("public key", e.toString(), "an RSA key");
+        }
+        throw new Invalid("public key", "too short", "at least " + LEAST_BITS + " bits");
+    }
+
+    /** The arguments are the CA's key, its certificate and the appliance. The public key is on standard input. */
+    public static void main(String[] args) throws IOException, GeneralSecurityException {
+        PublicKey key = parse(new String(System.in.readAllBytes(), StandardCharsets.US_ASCII));
+        X509Certificate certificate = Keys.certify(Path.of(args[0]), Path.of(args[1]), args[2], key);
+        System.out.println(Base64.getEncoder().encodeToString(certificate.getEncoded()));
+    }
+}

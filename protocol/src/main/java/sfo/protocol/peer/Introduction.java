@@ -1,0 +1,18 @@
+package sfo.protocol.peer;
+
+import java.util.Objects;
+
+/** How to reach an appliance. It posts this as JSON to each peer's hello port. Fields are append-only. */
+public record Introduction(
+        String appliance, String host, int port, int helloPort, String mirrorAddress, boolean witness) {
+    public static final String PATH = "/introduction";
+
+    public Introduction {
+        Objects.requireNonNull(appliance, "appliance");
+        Objects.requireNonNull(host, "host");
+        Objects.requireNonNull(mirrorAddress, "mirrorAddress");
+    }
+
+    /** @param refusal empty if the receiver now knows the appliance */
+    public record Reply(String refusal) {}
+}
