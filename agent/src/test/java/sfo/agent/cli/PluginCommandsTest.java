@@ -127,7 +127,7 @@ class PluginCommandsTest {
     @Test
     void theNmcFormInstallsOnlyWhatIsMissingAndLeavesExistingServersAlone() throws IOException {
         tgtIsAvailable();
-        write("installed", rows("samba", "samba-common-bin") + "rsync\tconfig-files\toptional\t\t\n");
+        write("installed", rows("samba", "samba-common-bin") + "rsync\thalf-configured\toptional\t\t\n");
 
         assertThat(script.types(agent, "setup plugin install simple-failover -y"))
                 .isZero();

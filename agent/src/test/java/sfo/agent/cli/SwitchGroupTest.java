@@ -71,7 +71,7 @@ class SwitchGroupTest {
     }
 
     private ServerSocket listen(String name) throws IOException {
-        ServerSocket socket = new ServerSocket(0, 5, InetAddress.getByName(HOST));
+        ServerSocket socket = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
         open.add(socket);
         peers.add(new Settings.Peer(name, HOST, 1, socket.getLocalPort(), HOST));
         return socket;

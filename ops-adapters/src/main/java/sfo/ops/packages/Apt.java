@@ -61,7 +61,10 @@ public final class Apt {
                 throw new HostException("dpkg-query printed an unexpected line: " + line);
             }
             if (!Set.of("not-installed", "config-files").contains(fields[1])) {
-                all.add(fields[0]);
+                // A half-installed package counts as missing, so that repeating an installation completes it.
+                if (fields[1].equals("installed") || fields[1].startsWith("triggers-")) {
+                    all.add(fields[0]);
+                }
                 if (Set.of("required", "important").contains(fields[2])
                         || fields[3].equals("yes")
                         || fields[4].equals("yes")) {
