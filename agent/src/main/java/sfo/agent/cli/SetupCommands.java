@@ -191,7 +191,7 @@ final class SetupCommands {
         @Option(
                 names = "--join-port",
                 paramLabel = "PORT",
-                description = "The port on which other appliances join. Default: 7802.")
+                description = "The port on which other appliances join. Default: 7803.")
         int joinPort = Settings.Joining.PORT;
 
         @Mixin

@@ -189,7 +189,7 @@ class SetupCommandsTest {
         Path file = Files.writeString(Files.createDirectory(root.resolve("b2")).resolve(name), "mine");
 
         assertThat(run(FakeConsole.script(), "init" + options("b", 2))).isEqualTo(3);
-        assertThat(join(new JoinToken("0".repeat(32), "0".repeat(64), network + 1, 7802).text(), "b", 2))
+        assertThat(join(new JoinToken("0".repeat(32), "0".repeat(64), network + 1, 7803).text(), "b", 2))
                 .isEqualTo(3);
 
         assertThat(error()).contains("already has " + name);

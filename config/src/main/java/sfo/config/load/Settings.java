@@ -135,7 +135,7 @@ public record Settings(
      * @param port where that appliance listens while a token is valid
      */
     public record Joining(Optional<Path> peersFile, Optional<Path> authorityKey, int port) {
-        public static final int PORT = 7802;
+        public static final int PORT = 7803;
     }
 
     /** Where this agent is reached: Artery's port and the hello endpoint's. */

@@ -49,7 +49,7 @@ public enum SettingsKey {
             "join.authority-key",
             "Unset",
             "The CA's private key. Only an appliance that has it issues join tokens"),
-    JOIN_PORT(Area.APPLIANCE, "join.port", "`7802`", "The port on which that appliance listens while a token is valid"),
+    JOIN_PORT(Area.APPLIANCE, "join.port", "`7803`", "The port on which that appliance listens while a token is valid"),
     PEERS_APPLIANCE(Area.PEERS, "peers.appliance", "Required", "The peer's name"),
     PEERS_HOST(Area.PEERS, "peers.host", "Required", "The peer's `endpoint.host`"),
     PEERS_PORT(Area.PEERS, "peers.port", "Required", "The peer's `endpoint.port`"),
