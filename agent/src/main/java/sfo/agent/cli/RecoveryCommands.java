@@ -96,8 +96,8 @@ final class RecoveryCommands {
             name = "undo",
             aliases = "failback",
             description = {
-                "Fail a group back to the appliance it was taken over from. Run this on the appliance that took over.",
-                "The other appliance must be a standby again, with an up-to-date replica. If the undo fails, this"
+                "Return a group to its home after a failover or a move. Run this on the active appliance.",
+                "The home must be a standby again, with an up-to-date replica. If the undo fails, this"
                         + " appliance serves the group again."
             },
             footer = {"", "Examples:", "  sfo plan g1 --undo", "  sfo undo g1"})

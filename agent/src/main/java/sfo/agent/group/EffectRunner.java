@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -25,6 +26,7 @@ import sfo.ops.api.HostException;
 import sfo.protocol.control.Views.EvidenceView;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Reason;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage;
@@ -86,6 +88,8 @@ final class EffectRunner {
             lookAt(a, true);
         } else if (act instanceof MemberEffect.OpenTargets a) {
             openTargets(a);
+        } else if (act instanceof MemberEffect.InspectMounts a) {
+            inspectMounts(a);
         } else if (act instanceof MemberEffect.AskClaims a) {
             askClaims(a);
         } else if (act instanceof MemberEffect.AskSaga a) {
@@ -188,6 +192,19 @@ final class EffectRunner {
             throw new HostException(
                     "the mirror of volume " + volume.name() + " did not stop cleanly: its state is " + is.sync());
         }
+    }
+
+    private void inspectMounts(MemberEffect.InspectMounts a) {
+        var unused = around.runner()
+                .blocking(() -> around.host().busyMounts(a.group()))
+                .toCompletableFuture()
+                .orTimeout(LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                .exceptionally(e -> List.of(new Reason(
+                        "LOOK-FAILED",
+                        Reason.Weight.BLOCKS,
+                        "failed to inspect the mounts on " + me.self() + ": " + message(e),
+                        "run the command again")))
+                .thenAccept(found -> comesIn.accept(new Input.MountsInspected(a.wish(), found)));
     }
 
     private void askClaims(MemberEffect.AskClaims a) {

@@ -11,6 +11,8 @@ public interface Operations {
 
     FailoverOperations failovers();
 
+    MoveOperations moves();
+
     VolumeOperations volumes();
 
     PackageOperations packages();

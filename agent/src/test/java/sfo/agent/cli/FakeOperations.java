@@ -17,6 +17,7 @@ import sfo.agent.operations.ApplianceOperations;
 import sfo.agent.operations.BackupOperations;
 import sfo.agent.operations.FailoverOperations;
 import sfo.agent.operations.GroupOperations;
+import sfo.agent.operations.MoveOperations;
 import sfo.agent.operations.Operations;
 import sfo.agent.operations.PackageOperations;
 import sfo.agent.operations.PeerOperations;
@@ -54,6 +55,7 @@ public final class FakeOperations
                 ApplianceOperations,
                 GroupOperations,
                 FailoverOperations,
+                MoveOperations,
                 VolumeOperations,
                 ShareOperations,
                 TargetOperations,
@@ -349,6 +351,28 @@ public final class FakeOperations
     @Override
     public CompletionStage<Answer> undo(Requests.Undo undo, Requests.Operator by, Consumer<Progress> listener) {
         return act(undo, by, listener);
+    }
+
+    @Override
+    public MoveOperations moves() {
+        return this;
+    }
+
+    @Override
+    public CompletionStage<Answer> move(
+            String g, String to, boolean dryRun, Requests.Operator by, Consumer<Progress> listener) {
+        return act(new Requests.Planned(g, Requests.Planned.Kind.MOVE, to, dryRun), by, listener);
+    }
+
+    @Override
+    public CompletionStage<Answer> adopt(String g, boolean dryRun, Requests.Operator by) {
+        return act(List.of("adopt", g, dryRun), by, news -> {});
+    }
+
+    @Override
+    public CompletionStage<Answer> maintenance(
+            String appliance, boolean on, boolean dryRun, Requests.Operator by, Consumer<Progress> listener) {
+        return act(List.of("maintenance", appliance, on, dryRun), by, listener);
     }
 
     @Override

@@ -61,7 +61,13 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         /** on whoever serves: another lease, or none, with or without the witness; {@code number} says which */
         CHANGE_TERMS,
         /** on whoever serves: another one in the place of {@code other}, or one more or less; {@code number} says which */
-        CHANGE_MEMBERS
+        CHANGE_MEMBERS,
+        /** to the member {@code other}; typed on {@code node}, which forwards it unless it serves */
+        MOVE,
+        ADOPT,
+        /** of the member {@code other} */
+        MAINTENANCE_ON,
+        MAINTENANCE_OFF
     }
 
     private static final Set<Kind> TYPED = Set.of(
@@ -73,7 +79,11 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
             Kind.RESUME,
             Kind.RESOLVE,
             Kind.CHANGE_TERMS,
-            Kind.CHANGE_MEMBERS);
+            Kind.CHANGE_MEMBERS,
+            Kind.MOVE,
+            Kind.ADOPT,
+            Kind.MAINTENANCE_ON,
+            Kind.MAINTENANCE_OFF);
 
     /** How often each kind is drawn; what follows it soon, most of the time, makes stories of it. */
     private static final List<Kind> LOTS = lots();
@@ -278,6 +288,42 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         return List.copyOf(all);
     }
 
+    /** The same after a series of planned actions and with more of them throughout. A fault strikes half of the moves. */
+    static List<Action> withMoves(Random random, List<Action> story, int members) {
+        List<Kind> troubles = List.of(
+                Kind.CUT_APART, Kind.KILL_AGENT, Kind.FREEZE, Kind.POWER_CUT, Kind.STEPS_FAIL, Kind.CUT, Kind.ISOLATE);
+        List<Kind> planned = List.of(
+                Kind.MOVE,
+                Kind.MOVE,
+                Kind.MOVE,
+                Kind.MOVE,
+                Kind.MOVE,
+                Kind.MOVE,
+                Kind.UNDO,
+                Kind.ADOPT,
+                Kind.MAINTENANCE_ON,
+                Kind.MAINTENANCE_OFF);
+        List<Action> all = new ArrayList<>(after(List.of(), story));
+        long end = all.get(all.size() - 1).at();
+        for (long at = 1_000; at < end; at += 1_000 + random.nextInt(at < 45_000 ? 8_000 : 25_000)) {
+            Kind kind = planned.get(random.nextInt(planned.size()));
+            int to = random.nextInt(members);
+            all.add(new Action(at, kind, random.nextInt(members), to, 0));
+            if (kind == Kind.MOVE && random.nextBoolean()) {
+                Kind trouble = troubles.get(random.nextInt(troubles.size()));
+                int victim = random.nextBoolean() ? to : random.nextInt(members);
+                int other = (victim + 1 + random.nextInt(members - 1)) % members;
+                long strikes = at + random.nextInt(3_000);
+                all.add(new Action(strikes, trouble, victim, other, random.nextInt(100)));
+                ended(random, trouble)
+                        .ifPresent(over ->
+                                all.add(new Action(strikes + 200 + random.nextInt(8_000), over, victim, other, 0)));
+            }
+        }
+        all.sort(Comparator.comparingLong(Action::at));
+        return List.copyOf(all);
+    }
+
     /** It comes back, and while the group is handed back to it something else happens. */
     private static void thereAndBack(List<Action> all, Random random, long at, int node, int other) {
         List<Kind> troubles =
@@ -309,7 +355,14 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
     @Override
     public String toString() {
         return String.format("%7.3f s  %s %c", at / 1000.0, kind, 'a' + node)
-                + (kind == Kind.CUT || kind == Kind.CUT_APART || kind == Kind.CHANGE_MEMBERS
+                + (Set.of(
+                                        Kind.CUT,
+                                        Kind.CUT_APART,
+                                        Kind.CHANGE_MEMBERS,
+                                        Kind.MOVE,
+                                        Kind.MAINTENANCE_ON,
+                                        Kind.MAINTENANCE_OFF)
+                                .contains(kind)
                         ? String.format(" %c", 'a' + other)
                         : "")
                 + (List.of(

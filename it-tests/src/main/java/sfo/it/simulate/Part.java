@@ -459,6 +459,8 @@ final class Part {
                                             v.name(), name, v.port(), a.offer().tag()))
                                     .toList(),
                             group.hasVolume() ? group.mirror.offer(this, a.offer()) : "")));
+        } else if (act instanceof MemberEffect.InspectMounts a) {
+            node.later(1 + world.dice(200), () -> take(new Input.MountsInspected(a.wish(), List.of())));
         } else if (act instanceof MemberEffect.AskClaims a) {
             askClaims(a);
         } else if (act instanceof MemberEffect.SayHello) {
@@ -653,7 +655,11 @@ final class Part {
         } else if (order instanceof SagaRequest.Adjust a) {
             saga(id).adjust(a);
         } else if (order instanceof SagaInput input) {
-            if (input instanceof SagaInput.Undo) {
+            if (input instanceof SagaInput.Undo undo) {
+                if (state.definition().orElseThrow().maintenance().contains(undo.to())) {
+                    throw new World.Violation(
+                            "maintenance", name + " hands over to " + undo.to() + ", which is in maintenance");
+                }
                 lossPutUpWith = puttingUpWithLoss();
             }
             saga(id).take(input);

@@ -21,7 +21,11 @@ public final class Simulate implements Callable<Integer> {
     @Option(names = "--seeds", paramLabel = "N", description = "how many schedules; 1000 by default")
     private int seeds = 1000;
 
-    @Option(names = "--seed", paramLabel = "S", description = "the first; with --seeds 1 its story is told")
+    @Option(
+            names = "--seed",
+            paramLabel = "S",
+            description = "the first; with --seeds 1 its story is told. Seeds from " + World.FIRST_WITH_MOVES
+                    + " on add planned moves")
     private long seed = System.nanoTime() & 0xffffff;
 
     @Option(

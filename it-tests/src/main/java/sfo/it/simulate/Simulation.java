@@ -76,6 +76,9 @@ final class Simulation {
         if (World.diesOpening(seed)) {
             more = Action.withOpenings(new Random(~seed), more, World.appliances(seed, members));
         }
+        if (World.hasMoves(seed)) {
+            more = Action.withMoves(random, more, members);
+        }
         if (World.typesInHaste(seed)) {
             more = Action.withHaste(new Random(~seed), more);
         }
@@ -189,6 +192,14 @@ final class Simulation {
                 part.types(new OperatorRequest.Undo(new Requests.Undo(group, true, false), Node.ROOT));
             case CHANGE_TERMS -> changeTerms(part.group, action.number());
             case CHANGE_MEMBERS -> changeMembers(part.group, World.name(action.other()), action.number());
+            case MOVE -> part.types(planned(group, Requests.Planned.Kind.MOVE, World.name(action.other())));
+            case ADOPT ->
+                part.types(
+                        planned(group, Requests.Planned.Kind.ADOPT, part.claim().appliance()));
+            case MAINTENANCE_ON ->
+                part.types(planned(group, Requests.Planned.Kind.MAINTENANCE_ON, World.name(action.other())));
+            case MAINTENANCE_OFF ->
+                part.types(planned(group, Requests.Planned.Kind.MAINTENANCE_OFF, World.name(action.other())));
             case RESUME -> part.types(new OperatorRequest.Resume(Node.ROOT));
             case RESOLVE -> {
                 if (part.needsOperator() || part.abstains()) {
@@ -197,6 +208,10 @@ final class Simulation {
                 part.types(new OperatorRequest.Resolve(Node.ROOT));
             }
         }
+    }
+
+    private static OperatorRequest planned(String group, Requests.Planned.Kind kind, String appliance) {
+        return new OperatorRequest.Planned(new Requests.Planned(group, kind, appliance, false), Node.ROOT);
     }
 
     private static void changeTerms(Group group, int number) {

@@ -17,6 +17,8 @@ import sfo.protocol.model.ConfigBackup;
 
 /** Virtual time, the appliances, what lies between them, and the groups that they share. */
 final class World {
+    static final long FIRST_WITH_MOVES = 1_000_000_000L;
+
     private static final Instant EPOCH = Instant.parse("2026-01-01T00:00:00Z");
     private static final int STORY_LINES = 400;
 
@@ -120,6 +122,11 @@ final class World {
     /** Of a hundred one in which a pair with a lease and a witness is cut apart, and the witness hears both. */
     static boolean isCutApart(long seed) {
         return Math.floorMod(seed, 100) == 54;
+    }
+
+    /** Seeds from {@link #FIRST_WITH_MOVES} on add planned actions, so that the schedules of lower seeds stay as they are. */
+    static boolean hasMoves(long seed) {
+        return seed >= FIRST_WITH_MOVES;
     }
 
     static int appliances(long seed, int members) {

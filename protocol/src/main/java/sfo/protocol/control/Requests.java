@@ -62,6 +62,21 @@ public final class Requests {
     public record Undo(String group, boolean acceptLoss, boolean dryRun) {}
 
     /**
+     * A planned action on a healthy group. Any member accepts it and forwards it to the active appliance, so the names of
+     * the kinds are part of the peer protocol.
+     *
+     * @param appliance the destination, the new home, or the appliance that enters or leaves maintenance
+     */
+    public record Planned(String group, Kind kind, String appliance, boolean dryRun) {
+        public enum Kind {
+            MOVE,
+            ADOPT,
+            MAINTENANCE_ON,
+            MAINTENANCE_OFF
+        }
+    }
+
+    /**
      * Who is to vote, and for how long a holder is to pass frames unconfirmed.
      *
      * @param lease what it becomes; empty if it stays

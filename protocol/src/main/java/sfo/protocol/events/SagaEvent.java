@@ -1,5 +1,6 @@
 package sfo.protocol.events;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.time.Instant;
@@ -40,7 +41,7 @@ public sealed interface SagaEvent extends StoredEvent {
         FAILOVER,
         /** served again after a reboot of the holder, or after a hand-over that failed */
         RESUME,
-        /** on the returning appliance, by the survivor's permit */
+        /** on the destination of an undo or a move, by the active appliance's permit */
         HAND_OVER
     }
 
@@ -80,7 +81,19 @@ public sealed interface SagaEvent extends StoredEvent {
 
     record InverseFailed(long ordinal, String step, String why, int attempt, Instant at) implements SagaEvent {}
 
-    record UndoRequested(long ordinal, String to, String user, String reason, Instant at) implements SagaEvent {}
+    /** @param move whether the operator asked for a move instead of an undo; only the wording differs */
+    record UndoRequested(
+            long ordinal,
+            String to,
+            String user,
+            String reason,
+            Instant at,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean move)
+            implements SagaEvent {
+        public UndoRequested(long ordinal, String to, String user, String reason, Instant at) {
+            this(ordinal, to, user, reason, at, false);
+        }
+    }
 
     /** The permit that is about to be sent: from here on only its answer, or proof, tells who serves. */
     record Permitted(long ordinal, Claim claim, List<Target> targets, long validMillis, Instant at)

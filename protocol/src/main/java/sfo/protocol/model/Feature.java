@@ -13,7 +13,9 @@ public enum Feature {
     /** The agent checks a backing for existing data, and understands {@code PrepareReplica}. */
     BACKING_CHECKS,
     /** The agent accepts {@link ShareOptions#ADDED_AFTER_FIRST_RELEASE}. */
-    RESTRICTING_SHARE_OPTIONS;
+    RESTRICTING_SHARE_OPTIONS,
+    /** The agent hands on a group that was handed to it, runs forwarded requests and stores the maintenance list. */
+    PLANNED_MOVES;
 
     /** The names of all features of this build. */
     public static List<String> supported() {

@@ -23,6 +23,7 @@ import java.util.TreeSet;
  * @param byKernel what the kernel of whoever holds it serves, in place of a program of the group's own; the same on every
  *     appliance, because clients know files again by what one server calls them
  * @param domain of which its SMB server is a member
+ * @param maintenance the members that are in maintenance, sorted; no move or undo goes to them
  */
 public record GroupDefinition(
         String name,
@@ -51,9 +52,48 @@ public record GroupDefinition(
         @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
         List<KernelServer> byKernel,
 
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Domain> domain) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Domain> domain,
+
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
+        List<String> maintenance) {
     /** More changes than anybody makes under one claim. */
     private static final long CHANGES = 1_000_000;
+
+    /** With no member in maintenance. */
+    public GroupDefinition(
+            String name,
+            long version,
+            String home,
+            List<String> members,
+            List<FailoverInterface> interfaces,
+            List<Volume> volumes,
+            List<Share> shares,
+            Optional<Lease> lease,
+            List<String> witnesses,
+            Optional<Terms> former,
+            List<IscsiTarget> targets,
+            List<AutoService> services,
+            List<String> patterns,
+            List<KernelServer> byKernel,
+            Optional<Domain> domain) {
+        this(
+                name,
+                version,
+                home,
+                members,
+                interfaces,
+                volumes,
+                shares,
+                lease,
+                witnesses,
+                former,
+                targets,
+                services,
+                patterns,
+                byKernel,
+                domain,
+                List.of());
+    }
 
     /** Without witnesses, targets, services, patterns, servers of the kernel and a domain. */
     public GroupDefinition(
@@ -291,7 +331,33 @@ public record GroupDefinition(
                 itsServices,
                 itsPatterns,
                 itsByKernel,
-                itsDomain);
+                itsDomain,
+                maintenance.stream().filter(terms.members()::contains).toList());
+    }
+
+    /** The next version, in which {@code member} is in maintenance or is not. */
+    public GroupDefinition withMaintenance(String member, boolean on) {
+        List<String> changed = members.stream()
+                .filter(m -> m.equals(member) ? on : maintenance.contains(m))
+                .sorted()
+                .toList();
+        return new GroupDefinition(
+                name,
+                version + 1,
+                home,
+                members,
+                interfaces,
+                volumes,
+                shares,
+                lease,
+                witnesses,
+                former,
+                targets,
+                services,
+                patterns,
+                byKernel,
+                domain,
+                changed);
     }
 
     public Optional<AutoService> service(String serviceName) {

@@ -53,8 +53,22 @@ public enum ReasonCode {
             "`--fence` was given, but the peer has no fence device",
             "Configure one, or power the peer off manually",
             Weight.BLOCKS),
-    PEER_ALIVE(Area.LIVENESS, "The peer still responds", "Power it off, or use `--fence`", Weight.BLOCKS),
+    PEER_ALIVE(
+            Area.LIVENESS,
+            "The peer still responds",
+            "For a planned switchover, use `sfo move`. Otherwise power it off, or use `--fence`",
+            Weight.BLOCKS),
     ALREADY_HOLDS(Area.OWNERSHIP, "This appliance already serves the group", "No failover is needed", Weight.BLOCKS),
+    DESTINATION_BUSY(
+            Area.OWNERSHIP,
+            "The destination of a move is running an operation or still joining the cluster",
+            "Run `sfo status` on the destination, and retry when it is a standby",
+            Weight.BLOCKS),
+    DESTINATION_SILENT(
+            Area.OWNERSHIP,
+            "The destination of a move is unreachable",
+            "Start the destination and its agent",
+            Weight.BLOCKS),
     HELD_ELSEWHERE(
             Area.OWNERSHIP,
             "On resume, another member serves the group or knows a higher or conflicting claim",
@@ -71,8 +85,19 @@ public enum ReasonCode {
             "Run `sfo status` on the home, and retry when it is a standby",
             Weight.BLOCKS),
     HOME_SILENT(Area.OWNERSHIP, "On undo, the home is unreachable", "Start the home and its agent", Weight.BLOCKS),
+    IN_MAINTENANCE(
+            Area.OWNERSHIP,
+            "A member is in [maintenance](runbook.md#planned-maintenance). A move or undo to it is refused; a failover is not",
+            "Run `sfo maintenance off APPLIANCE` when the work is finished",
+            Weight.BLOCKS,
+            Weight.WARNS),
+    MAINTENANCE_OUTAGE(
+            Area.OWNERSHIP,
+            "The group's lease or link-loss policy stops clients while the appliance in maintenance is down",
+            "See [Planned maintenance](runbook.md#planned-maintenance)",
+            Weight.WARNS),
     MEMBER_SILENT(
-            Area.OWNERSHIP, "A standby sends no heartbeats", "Start its agent or repair the network", Weight.BLOCKS),
+            Area.OWNERSHIP, "A member sends no heartbeats", "Start its agent or repair the network", Weight.BLOCKS),
     NO_MAJORITY(
             Area.OWNERSHIP,
             "Too few voters acknowledged a claim or a change",

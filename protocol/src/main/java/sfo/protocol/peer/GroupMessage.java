@@ -5,9 +5,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Progress;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Views;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Reason;
 import sfo.protocol.model.Target;
 
 /** What the members of a group say to one another about it. {@code from} is the sender's appliance name. */
@@ -137,6 +142,8 @@ public sealed interface GroupMessage extends PeerMessage {
 
     /**
      * The receiver may serve the group, if it opens within {@code validMillis} of asking, by its own monotonic clock. The sender serves nothing of it any more and takes the mirrors' writes at {@code targets}.
+     *
+     * @param movedBy who asked for the move, for the receiver's history; empty for an undo
      */
     record Permit(
             String from,
@@ -145,12 +152,71 @@ public sealed interface GroupMessage extends PeerMessage {
             String nonce,
             GroupDefinition definition,
             List<Target> targets,
-            long validMillis)
-            implements GroupMessage {}
+            long validMillis,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Requests.Operator> movedBy)
+            implements GroupMessage {
+        /** For an undo. */
+        public Permit(
+                String from,
+                String group,
+                Claim claim,
+                String nonce,
+                GroupDefinition definition,
+                List<Target> targets,
+                long validMillis) {
+            this(from, group, claim, nonce, definition, targets, validMillis, Optional.empty());
+        }
+    }
 
     /** The receiver of a permit has opened: the commit point is behind it. */
     record Opened(String from, String group, Claim claim) implements GroupMessage {}
 
-    /** The receiver of a permit has not opened, never will under that claim, and serves nothing. */
-    record NotOpened(String from, String group, Claim claim, String why) implements GroupMessage {}
+    /**
+     * The receiver of a permit serves nothing, and never will under that claim.
+     *
+     * @param successor the later claim of a third appliance, to which the group may have moved on in the meantime
+     */
+    record NotOpened(
+            String from,
+            String group,
+            Claim claim,
+            String why,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Claim> successor)
+            implements GroupMessage {
+        public NotOpened(String from, String group, Claim claim, String why) {
+            this(from, group, claim, why, Optional.empty());
+        }
+    }
+
+    /**
+     * Asks the active appliance to run an operator's request. It is sent once.
+     *
+     * @param id comes back in the progress and in the result
+     * @param claim the claim under which the receiver must be serving
+     * @param heard the receiver's mark that the sender last heard; a request that was delayed is not run
+     */
+    record Forward(
+            String from,
+            String group,
+            String id,
+            Claim claim,
+            String heard,
+            Requests.Planned request,
+            Requests.Operator by)
+            implements GroupMessage {}
+
+    /** A forwarded request is still running. Sent each second, and with each step. */
+    record ForwardProgress(String from, String group, String id, Optional<Progress> step) implements GroupMessage {}
+
+    /** The answer to a forwarded request, with the plan of a dry run or the saga of a move. */
+    record ForwardResult(
+            String from,
+            String group,
+            String id,
+            ExitCode exit,
+            String text,
+            List<Reason> reasons,
+            Optional<Views.PlanView> plan,
+            Optional<Views.SagaView> saga)
+            implements GroupMessage {}
 }

@@ -104,8 +104,11 @@ class GoldenTest {
                         Stream.concat(Stored.events().stream(), Stored.messages().stream()),
                         Stream.concat(Stream.of(Stored.hello(), Stored.plan()), Stored.laterResources().stream()))
                 .map(value -> new Object[] {name(value.getClass()), value});
-        return Stream.concat(first, Stored.later().entrySet().stream().map(e ->
-                new Object[] {e.getKey(), e.getValue()}));
+        return Stream.concat(
+                first,
+                Stream.of(Stored.later(), StoredMoves.samples())
+                        .flatMap(named -> named.entrySet().stream())
+                        .map(e -> new Object[] {e.getKey(), e.getValue()}));
     }
 
     /** {@code group-event.claim-known}. */

@@ -45,8 +45,8 @@ import sfo.protocol.plan.Step;
 
 /** One of each thing that is stored or sent, with every field filled. */
 public final class Stored {
-    private static final Instant AT = Instant.parse("2026-05-04T12:00:00.123456Z");
-    private static final Claim CLAIM = new Claim(2, "b", "5f0c");
+    static final Instant AT = Instant.parse("2026-05-04T12:00:00.123456Z");
+    static final Claim CLAIM = new Claim(2, "b", "5f0c");
     private static final Facts FACTS = Facts.of("link", "down", "mtu", "1500");
     private static final Target TARGET = new Target("tank", "10.78.0.11", 10_809, "files-tank-3-a");
     private static final Volume VOLUME = new Volume(
@@ -112,7 +112,7 @@ public final class Stored {
             List.of(Cidr.literal("gateway", "10.77.0.1")),
             List.of(new Route(Cidr.parse("10.88.0.0/16"), Cidr.literal("via", "10.77.0.2"))),
             Map.of("a", new Nic("eth0", Nic.Use.SHARED), "b", new Nic("eth1", Nic.Use.SPARE)));
-    private static final GroupDefinition GROUP =
+    static final GroupDefinition GROUP =
             new GroupDefinition("files", 3, "a", List.of("a", "b"), List.of(SLOT), List.of(VOLUME), List.of(SHARE));
     private static final MirrorState MIRROR = new MirrorState(
             "files",

@@ -27,7 +27,7 @@ public final class OperationTables {
         Plan plan = view.plan();
         String what;
         if (undo) {
-            what = plan.appliance() + " hands " + plan.group() + " back";
+            what = plan.appliance() + " hands " + plan.group() + " over";
         } else if (plan.from().equals(plan.appliance())) {
             what = plan.appliance() + " starts " + plan.group();
         } else {

@@ -30,7 +30,8 @@ public record StatusPage(
 
     public String text(int width) {
         String members = status.members().stream()
-                .map(m -> m.appliance() + " " + m.state() + (m.witness() ? " (witness)" : ""))
+                .map(m -> m.appliance() + " " + m.state() + (m.witness() ? " (witness)" : "")
+                        + (inMaintenance(m.appliance()) ? " (maintenance)" : ""))
                 .collect(Collectors.joining(", "));
         StringBuilder text = new StringBuilder(new Table("")
                 .row("Appliance", status.appliance() + " (version " + status.version() + ")")
@@ -44,6 +45,11 @@ public record StatusPage(
             text.append('\n').append(Tables.members(status.members(), true, now, width));
         }
         return text.toString();
+    }
+
+    private boolean inMaintenance(String appliance) {
+        return status.groups().stream()
+                .anyMatch(group -> group.definition().maintenance().contains(appliance));
     }
 
     /** An appliance that lost its journal learns its groups from its peers, so nobody should create them again. */

@@ -20,6 +20,7 @@ import sfo.agent.rules.group.PassedChecks;
 import sfo.agent.rules.group.SurveyRules;
 import sfo.agent.rules.readiness.CheckVerdict;
 import sfo.agent.rules.readiness.HostRules;
+import sfo.agent.rules.readiness.MaintenanceRules;
 import sfo.agent.rules.readiness.UndoRules;
 import sfo.ops.api.Call;
 import sfo.protocol.control.Answer;
@@ -76,7 +77,9 @@ final class HealthChecks {
             return completedFuture(answer);
         }
         return access.snapshot(group)
-                .thenCompose(this::unusable)
+                .thenCompose(known -> unusable(known)
+                        .thenApply(found -> Stream.concat(found.stream(), maintenance(known))
+                                .toList()))
                 .exceptionally(e -> incomplete(Failures.why(e)))
                 .thenApply(found ->
                         found.stream().noneMatch(reason -> reason.code().equals(SkipRules.OFFLINE))
@@ -87,6 +90,14 @@ final class HealthChecks {
                                                 answer.reasons(),
                                                 answer.body())
                                         .besides(found));
+    }
+
+    /** A failover does not wait for the end of this appliance's maintenance, but its operator must know of it. */
+    private Stream<Reason> maintenance(GroupViews.Known known) {
+        return known.state().definition().stream()
+                .filter(group -> known.standing() == Standing.HOLDS
+                        && group.maintenance().contains(access.self()))
+                .flatMap(group -> MaintenanceRules.warnings(group, access.self()).stream());
     }
 
     /** Adds the findings of all responding members to the answer of {@code sfo check}. */

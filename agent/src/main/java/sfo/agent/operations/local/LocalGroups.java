@@ -9,6 +9,7 @@ import sfo.agent.group.GroupsPart;
 import sfo.agent.operations.GroupOperations;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.agent.rules.member.OperatorRequest;
+import sfo.agent.rules.readiness.MaintenanceRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
 import sfo.protocol.control.Requests;
@@ -16,6 +17,7 @@ import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.MacChoice;
+import sfo.protocol.model.Reason;
 
 /** Validates changes to groups with all members, and passes them to the group's actor. */
 final class LocalGroups implements GroupOperations {
@@ -32,6 +34,21 @@ final class LocalGroups implements GroupOperations {
 
     @Override
     public CompletionStage<Answer> createGroup(GroupDefinition group, Operator by, Consumer<Progress> progress) {
+        return access.snapshots().thenCompose(all -> {
+            List<GroupDefinition> existing = all.stream()
+                    .filter(known -> !known.state().destroyed())
+                    .flatMap(known -> known.state().definition().stream())
+                    .toList();
+            GroupDefinition marked = MaintenanceRules.inherited(group, existing);
+            List<Reason> barred = MaintenanceRules.barred(marked, marked.home());
+            return barred.isEmpty()
+                    ? create(marked, by, progress)
+                    : CompletableFuture.completedFuture(Answer.refused(
+                            "group " + group.name() + " was not created: its home is in maintenance", barred));
+        });
+    }
+
+    private CompletionStage<Answer> create(GroupDefinition group, Operator by, Consumer<Progress> progress) {
         return access.survey(List.copyOf(group.voters())).thenCompose(surveys -> {
             List<String> flaws = DefinitionRules.flaws(group, surveys);
             return flaws.isEmpty()

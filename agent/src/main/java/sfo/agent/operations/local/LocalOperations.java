@@ -7,6 +7,7 @@ import sfo.agent.operations.ApplianceOperations;
 import sfo.agent.operations.BackupOperations;
 import sfo.agent.operations.FailoverOperations;
 import sfo.agent.operations.GroupOperations;
+import sfo.agent.operations.MoveOperations;
 import sfo.agent.operations.Operations;
 import sfo.agent.operations.PackageOperations;
 import sfo.agent.operations.PeerOperations;
@@ -22,6 +23,7 @@ public record LocalOperations(
         ApplianceOperations appliance,
         GroupOperations groups,
         FailoverOperations failovers,
+        MoveOperations moves,
         VolumeOperations volumes,
         PackageOperations packages,
         PeerOperations peers,
@@ -42,6 +44,7 @@ public record LocalOperations(
                 appliance,
                 new LocalGroups(part, access, new MemberChanges(access, volumes)),
                 new LocalFailovers(agent, part, access, health, discovery),
+                new LocalMoves(agent, access),
                 volumes,
                 LocalPackages.of(agent.settings(), appliance),
                 new LocalPeers(access.self(), agent.settings().peers(), agent.helloClient()),

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import sfo.agent.rules.definition.SkipRules;
+import sfo.agent.rules.readiness.MaintenanceRules;
 import sfo.agent.rules.readiness.ReplicaRules;
 import sfo.agent.rules.readiness.UndoRules;
 import sfo.agent.rules.saga.SagaState;
@@ -93,7 +94,13 @@ public final class GroupViews {
                         : k.waiting(),
                 k.mirrors(),
                 List.of(),
-                Stream.concat(reasons.stream(), beside.stream()).toList(),
+                Stream.of(
+                                reasons,
+                                MaintenanceRules.warnings(
+                                        definition, k.state().claim().appliance()),
+                                beside)
+                        .flatMap(List::stream)
+                        .toList(),
                 operation);
     }
 

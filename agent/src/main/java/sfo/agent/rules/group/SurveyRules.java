@@ -7,6 +7,7 @@ import java.util.stream.Stream;
 import sfo.agent.rules.definition.SkipRules;
 import sfo.agent.rules.readiness.ExposureRules;
 import sfo.agent.rules.readiness.HostRules;
+import sfo.agent.rules.readiness.MaintenanceRules;
 import sfo.agent.rules.readiness.NfsHandleRules;
 import sfo.agent.rules.readiness.Prerequisites;
 import sfo.agent.rules.readiness.ReadinessRules;
@@ -61,10 +62,11 @@ public final class SurveyRules {
         reasons.addAll(HostRules.mtus(group, surveys));
         reasons.addAll(ExposureRules.of(group));
         reasons.addAll(NfsHandleRules.warnings(group));
+        reasons.addAll(MaintenanceRules.warnings(group, known.state().claim().appliance()));
         return List.copyOf(reasons);
     }
 
-    /** What would keep the home appliance from taking the group back. */
+    /** What would keep the surveyed appliance from receiving the group in an undo or a move. */
     public static List<Reason> forUndo(GroupDefinition group, SurveyView home) {
         return Stream.concat(Prerequisites.toFailOver(group, home, "").stream(), ofSuccessor(group, home).stream())
                 .filter(reason -> reason.weight() == Weight.BLOCKS)

@@ -327,7 +327,7 @@ final class DecisionContext {
     }
 
     void reply(String wish, Answer answer) {
-        act(new MemberEffect.Reply(wish, answer));
+        act(Forwarding.reply(me, wish, answer));
     }
 
     /** Answers the wish that is under way, if any. */
@@ -345,8 +345,8 @@ final class DecisionContext {
     }
 
     void show(String step, String title, String how, long millis, String detail) {
-        operation.ifPresent(o -> act(new MemberEffect.Show(
-                o.wish(), new Progress(o.saga().orElse(o.what().word()), step, title, how, millis, detail))));
+        operation.ifPresent(o -> act(Forwarding.show(
+                me, o.wish(), new Progress(o.saga().orElse(o.what().word()), step, title, how, millis, detail))));
     }
 
     Decision end() {

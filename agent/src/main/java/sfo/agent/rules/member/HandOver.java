@@ -3,6 +3,7 @@ package sfo.agent.rules.member;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.Target;
 
@@ -31,6 +32,7 @@ public record HandOver(
      * @param deadline by the monotonic clock
      * @param ranOut whether the permit has, and lasts no longer for anybody who asks
      * @param votes who agrees that the permit is taken back, once its receiver was proved dead
+     * @param movedBy who asked for the move; empty for an undo
      */
     public record Giving(
             String saga,
@@ -41,25 +43,26 @@ public record HandOver(
             String nonce,
             long deadline,
             boolean ranOut,
-            Set<String> votes) {
+            Set<String> votes,
+            Optional<Operator> movedBy) {
         Giving ranOut(long newDeadline) {
-            return new Giving(saga, to, claim, targets, permitted, nonce, newDeadline, true, votes);
+            return new Giving(saga, to, claim, targets, permitted, nonce, newDeadline, true, votes, movedBy);
         }
 
         Giving open(List<Target> at, long newDeadline) {
-            return new Giving(saga, to, claim, at, permitted, nonce, newDeadline, ranOut, votes);
+            return new Giving(saga, to, claim, at, permitted, nonce, newDeadline, ranOut, votes, movedBy);
         }
 
         Giving asked(String by, long newDeadline) {
-            return new Giving(saga, to, claim, targets, permitted, by, newDeadline, ranOut, votes);
+            return new Giving(saga, to, claim, targets, permitted, by, newDeadline, ranOut, votes, movedBy);
         }
 
         Giving permitted(long newDeadline) {
-            return new Giving(saga, to, claim, targets, true, nonce, newDeadline, ranOut, votes);
+            return new Giving(saga, to, claim, targets, true, nonce, newDeadline, ranOut, votes, movedBy);
         }
 
         Giving votes(Set<String> those) {
-            return new Giving(saga, to, claim, targets, permitted, nonce, deadline, ranOut, those);
+            return new Giving(saga, to, claim, targets, permitted, nonce, deadline, ranOut, those, movedBy);
         }
     }
 

@@ -58,6 +58,10 @@ final class HandOverFlow {
             }
         } else if (message instanceof GroupMessage.NotOpened m) {
             if (t.handOver.giving().map(Giving::claim).equals(Optional.of(m.claim()))) {
+                // The sender may have served and moved the group on; then the group must not be taken back.
+                m.successor()
+                        .filter(later -> later.outranks(t.state().claim()))
+                        .ifPresent(later -> t.claimKnown(later, "reported by " + m.from()));
                 over(t, false, m.why());
             }
         }
@@ -70,7 +74,14 @@ final class HandOverFlow {
         if (t.handOver.giving().isPresent()) {
             return;
         }
-        String to = in.state().undo().orElseThrow().to();
+        SagaEvent.UndoRequested request = in.state().undo().orElseThrow();
+        String to = request.to();
+        Optional<Requests.Operator> movedBy = Optional.of(request)
+                .filter(SagaEvent.UndoRequested::move)
+                .map(move -> new Requests.Operator(0, move.user(), move.reason()));
+        if (request.move()) {
+            MoveFlow.released(t, to);
+        }
         Optional<SagaEvent.Permitted> before = in.state().permitted();
         if (before.isPresent()) {
             SagaEvent.Permitted permit = before.get();
@@ -83,14 +94,15 @@ final class HandOverFlow {
                     "",
                     runsOut(t, permit.validMillis()),
                     true, // it may have before the restart, and another one may have voted for taking it back
-                    Set.of()));
+                    Set.of(),
+                    movedBy));
             return;
         }
         // the same after a restart: a mirror may have recorded it already
         Claim offer = new Claim(t.state().claim().generation() + 1, to, GroupRules.offerId(in.saga(), to));
         long deadline = t.in(OPEN_TARGETS.plus(ANSWER));
-        t.handOver =
-                t.handOver.giving(new Giving(in.saga(), to, offer, List.of(), false, "", deadline, false, Set.of()));
+        t.handOver = t.handOver.giving(
+                new Giving(in.saga(), to, offer, List.of(), false, "", deadline, false, Set.of(), movedBy));
         t.act(new MemberEffect.OpenTargets(offer, t.definition().volumes()));
     }
 
@@ -151,7 +163,14 @@ final class HandOverFlow {
         t.send(
                 g.to(),
                 new GroupMessage.Permit(
-                        t.me.self(), t.me.group(), g.claim(), g.nonce(), t.definition(), g.targets(), VALID_MILLIS));
+                        t.me.self(),
+                        t.me.group(),
+                        g.claim(),
+                        g.nonce(),
+                        t.definition(),
+                        g.targets(),
+                        VALID_MILLIS,
+                        g.movedBy()));
     }
 
     static void tick(DecisionContext t) {
@@ -268,7 +287,11 @@ final class HandOverFlow {
         }
         t.handOver =
                 t.handOver.asking(t.handOver.asking().filter(a -> !a.claim().equals(claim)));
-        t.send(to, new GroupMessage.NotOpened(t.me.self(), t.me.group(), claim, why));
+        Optional<Claim> successor = Optional.of(t.state().claim())
+                .filter(later -> later.outranks(claim)
+                        && !t.named()
+                        && !later.appliance().equals(to));
+        t.send(to, new GroupMessage.NotOpened(t.me.self(), t.me.group(), claim, why, successor));
     }
 
     private static void permitted(DecisionContext t, GroupMessage.Permit m) {
@@ -301,22 +324,25 @@ final class HandOverFlow {
         t.claimMade(m.claim(), "handover permitted by " + m.from());
         LeaseRenewal.permitted(t, until);
         Plan plan = t.plan(m.definition(), m.from(), m.claim(), m.targets(), Optional.empty());
-        t.open(
-                SagaEvent.Kind.HAND_OVER,
-                plan,
-                m.claim(),
-                new Requests.Operator(0, "undo from " + m.from(), ""),
-                Optional.empty(),
-                OptionalLong.of(until));
+        Requests.Operator by = m.movedBy()
+                .map(o -> new Requests.Operator(
+                        o.uid(), o.user(), "move from " + m.from() + (o.reason().isEmpty() ? "" : ": " + o.reason())))
+                .orElse(new Requests.Operator(0, "undo from " + m.from(), ""));
+        String saga = t.open(SagaEvent.Kind.HAND_OVER, plan, m.claim(), by, Optional.empty(), OptionalLong.of(until));
+        Forwarding.follow(t, saga);
     }
 
-    /** The giver's saga knows its outcome; or the receiver's has ended, which the giver is told. */
-    static void sagaEnded(DecisionContext t, SagaState saga) {
+    /**
+     * The giver's saga knows its outcome; or the receiver's has ended, which the giver is told.
+     *
+     * @param served whether the saga had been serving before; its end then says nothing about the permit
+     */
+    static void sagaEnded(DecisionContext t, SagaState saga, boolean served) {
         if (saga.handOver().isPresent()) {
             t.handOver = t.handOver.settled();
         }
         SagaEvent.Opened opened = saga.opened().orElseThrow();
-        if (opened.kind() == SagaEvent.Kind.HAND_OVER && saga.undo().isEmpty()) {
+        if (opened.kind() == SagaEvent.Kind.HAND_OVER && saga.undo().isEmpty() && !(served && t.named())) {
             t.handOver = t.handOver.asking(Optional.empty());
             String to = t.handOver.receivingFrom().orElse(saga.plan().from());
             Outcome outcome = saga.ended().orElseThrow().outcome();

@@ -8,6 +8,7 @@ import sfo.agent.rules.saga.SagaState;
 import sfo.protocol.events.SagaEvent;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Reason;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage;
@@ -48,6 +49,9 @@ public sealed interface Input {
 
     /** The answer to {@link MemberEffect.OpenTargets}; {@code error} is empty if all are open. */
     record TargetsOpened(Claim offer, List<Target> targets, String error) implements Input {}
+
+    /** The answer to {@link MemberEffect.InspectMounts}. */
+    record MountsInspected(String wish, List<Reason> findings) implements Input {}
 
     /** The answer to {@link MemberEffect.Prove}. */
     record Proved(Claim permit, boolean dead) implements Input {}

@@ -75,6 +75,9 @@ public sealed interface MemberEffect {
     /** Takes the mirrors' writes on this side, where it ended in order; {@link Input.TargetsOpened} answers. */
     record OpenTargets(Claim offer, List<Volume> volumes) implements MemberEffect {}
 
+    /** Looks for local processes that would prevent unmounting; {@link Input.MountsInspected} answers. */
+    record InspectMounts(String wish, GroupDefinition group) implements MemberEffect {}
+
     /** Asks members outside the cluster which claim they know; {@link Input.Claims} answers. */
     record AskClaims(String wish, List<String> members) implements MemberEffect {}
 

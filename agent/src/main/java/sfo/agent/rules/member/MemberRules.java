@@ -8,8 +8,10 @@ import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.member.Operation.Stage;
+import sfo.agent.rules.readiness.MoveRules;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.rules.readiness.UndoRules;
+import sfo.agent.rules.saga.Planner;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.agent.rules.saga.SagaRequest;
 import sfo.agent.rules.saga.SagaState;
@@ -59,6 +61,8 @@ public final class MemberRules {
             sagaIs(t, in);
         } else if (input instanceof Input.TargetsOpened in) {
             HandOverFlow.targetsOpened(t, in);
+        } else if (input instanceof Input.MountsInspected in) {
+            MoveFlow.inspected(t, in);
         } else if (input instanceof Input.Proved in) {
             HandOverFlow.proved(t, in);
         } else if (input instanceof Input.Mirrors in) {
@@ -161,7 +165,7 @@ public final class MemberRules {
                 : HandOverFlow.waiting(memory.handOver(), me.group());
     }
 
-    private static void wanted(DecisionContext t, String wish, OperatorRequest what) {
+    static void wanted(DecisionContext t, String wish, OperatorRequest what) {
         if (!t.exists() && !(what instanceof OperatorRequest.Create) && !(what instanceof OperatorRequest.Restore)) {
             t.reply(wish, Answer.of(ExitCode.USAGE, "group \"" + t.me.group() + "\" does not exist on " + t.me.self()));
         } else if (t.exists() && !t.mayServe() && !(what instanceof OperatorRequest.Resolve)) {
@@ -203,10 +207,24 @@ public final class MemberRules {
             FailoverFlow.begin(t, wish, f);
         } else if (what instanceof OperatorRequest.Undo u) {
             UndoFlow.begin(t, wish, u);
+        } else if (what instanceof OperatorRequest.Planned p) {
+            planned(t, wish, p);
         } else if (what instanceof OperatorRequest.Resume r) {
             ResumeFlow.begin(t, wish, r);
         } else if (what instanceof OperatorRequest.Restore r) {
             ResumeFlow.restore(t, r);
+        }
+    }
+
+    private static void planned(DecisionContext t, String wish, OperatorRequest.Planned p) {
+        if (!t.definition().members().contains(p.request().appliance())) {
+            t.finish(MoveRules.notAMember(t.definition(), p.request().appliance()));
+        } else if (!t.holds()) {
+            Forwarding.begin(t, wish, p);
+        } else if (p.isMove()) {
+            MoveFlow.begin(t, wish, p);
+        } else {
+            PlacementChange.make(t, p);
         }
     }
 
@@ -216,7 +234,10 @@ public final class MemberRules {
         } else {
             t.reply(
                     in.wish(),
-                    FailoverFlow.planned(UndoRules.reversed(in.state().plan()), Optional.empty()));
+                    FailoverFlow.planned(
+                            UndoRules.reversed(
+                                    Planner.withoutMirrorSteps(in.state().plan())),
+                            Optional.empty()));
         }
     }
 
@@ -226,6 +247,7 @@ public final class MemberRules {
         FailoverFlow.proposeAgain(t);
         ServiceMonitor.tick(t);
         MirrorSwitch.end(t);
+        Forwarding.tick(t);
         waiting(t);
     }
 
@@ -242,8 +264,8 @@ public final class MemberRules {
                 FailoverFlow.voting(t, s);
             } else if (o.stage() instanceof Stage.Settling) {
                 QuorumChange.settling(t);
-            } else if (o.stage() instanceof Stage.Mirroring s && o.what() instanceof OperatorRequest.Undo u) {
-                UndoFlow.mirroring(t, s, u);
+            } else if (o.stage() instanceof Stage.Mirroring s) {
+                UndoFlow.mirroring(t, s);
             }
         });
     }
@@ -281,6 +303,7 @@ public final class MemberRules {
 
     private static void journalRead(DecisionContext t) {
         t.operation
+                .filter(o -> !(o.stage() instanceof Stage.Forwarded))
                 .filter(o -> o.saga().isEmpty() || !o.saga().equals(t.state().openOperation()))
                 .ifPresent(o -> t.finish(
                         o.stage() instanceof Stage.Adjusting || o.stage() instanceof Stage.Settling
@@ -325,15 +348,22 @@ public final class MemberRules {
         if (kind == SagaEvent.Kind.RESUME && saga.undo().isEmpty()) {
             ResumeFlow.ended(t, done, saga.why());
         }
-        t.operation.filter(o -> o.is(id)).ifPresent(o -> {
-            if (o.what() instanceof OperatorRequest.Destroy) {
-                t.store(n -> new GroupEvent.Destroyed(n, t.now.wall()));
-                t.finish(DefinitionChange.destroyed(t));
-                return;
-            }
-            boolean back =
-                    o.what() instanceof OperatorRequest.Undo && saga.undo().isEmpty();
-            t.finish(SagaViews.answer(saga, back, t.millisSince(o.began())));
-        });
+        // The active appliance answers a forwarded move, once it knows the outcome too.
+        t.operation
+                .filter(o -> o.is(id) && !(o.stage() instanceof Stage.Forwarded))
+                .ifPresent(o -> {
+                    if (o.what() instanceof OperatorRequest.Destroy) {
+                        t.store(n -> new GroupEvent.Destroyed(n, t.now.wall()));
+                        t.finish(DefinitionChange.destroyed(t));
+                        return;
+                    }
+                    boolean handsOver =
+                            o.what() instanceof OperatorRequest.Undo || o.what() instanceof OperatorRequest.Planned;
+                    t.finish(SagaViews.answer(
+                            saga,
+                            handsOver && saga.undo().isEmpty(),
+                            t.millisSince(o.began()),
+                            o.what().word()));
+                });
     }
 }

@@ -59,6 +59,13 @@ public record Operation(
         /** another member to confirm that what was to go to another appliance is still held here */
         record Confirming(String why) implements Stage {}
 
+        /**
+         * the active appliance to answer a forwarded request
+         *
+         * @param heardAt when it last reported on the request, by the monotonic clock
+         */
+        record Forwarded(String to, long heardAt) implements Stage {}
+
         /** what is served here to be taken down, and served again then */
         record TakingDown() implements Stage {}
     }

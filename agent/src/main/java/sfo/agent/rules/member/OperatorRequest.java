@@ -34,6 +34,18 @@ public sealed interface OperatorRequest {
 
     record Undo(Requests.Undo request, Operator by) implements OperatorRequest {}
 
+    /** A move, an adoption or a change of the maintenance list. A standby forwards it to the active appliance. */
+    record Planned(Requests.Planned request, Operator by) implements OperatorRequest {
+        boolean isMove() {
+            return request.kind() == Requests.Planned.Kind.MOVE;
+        }
+
+        @Override
+        public String word() {
+            return request.kind().name().toLowerCase(Locale.ROOT).replace('_', ' ');
+        }
+    }
+
     /** @param skip the resources to leave offline */
     record Resume(Operator by, List<String> skip) implements OperatorRequest {
         public Resume(Operator by) {

@@ -58,6 +58,12 @@ final class PeerMessageRules {
         } else if (message instanceof GroupMessage.Acknowledge m) {
             FailoverFlow.acknowledged(t, m);
             HandOverFlow.acknowledged(t, m);
+        } else if (message instanceof GroupMessage.Forward m) {
+            Forwarding.received(t, m);
+        } else if (message instanceof GroupMessage.ForwardProgress m) {
+            Forwarding.progress(t, m);
+        } else if (message instanceof GroupMessage.ForwardResult m) {
+            Forwarding.result(t, m);
         } else {
             HandOverFlow.heard(t, message);
         }

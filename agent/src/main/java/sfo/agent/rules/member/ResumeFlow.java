@@ -65,7 +65,8 @@ final class ResumeFlow {
         if (t.isPast(t.operation.orElseThrow().asks() + CONFIRMED.toNanos())) {
             t.finish(Answer.of(
                     ExitCode.NEEDS_ATTENTION,
-                    "the undo failed: " + undo.why() + ". Because of the lease, " + t.me.self()
+                    "the " + t.operation.orElseThrow().what().word() + " failed: " + undo.why()
+                            + ". Because of the lease, " + t.me.self()
                             + " does not serve group " + t.me.group()
                             + " until another member confirms its claim. To check the members, run: sfo members; if all other members are down, run: sfo resume "
                             + t.me.group()));
@@ -162,11 +163,12 @@ final class ResumeFlow {
 
     /** This appliance serves again, if nobody else claimed meanwhile; only then the operator is answered. */
     static void afterUndo(DecisionContext t, SagaState saga, String why) {
-        t.act(new MemberEffect.Warn("undo of " + t.me.group() + " failed: " + why));
+        t.act(new MemberEffect.Warn(saga.handOverWord() + " of " + t.me.group() + " failed: " + why));
         if (!t.named()) {
             t.finish(Answer.of(
                     ExitCode.NEEDS_ATTENTION,
-                    "the undo failed, and " + t.heldBy() + "; for details, run: sfo status " + t.me.group()));
+                    "the " + saga.handOverWord() + " failed, and " + t.heldBy() + "; for details, run: sfo status "
+                            + t.me.group()));
             return;
         }
         if (!saga.isOf(t.me.boot())) {
@@ -269,7 +271,7 @@ final class ResumeFlow {
             // a group that never served is none: nobody is to confirm it
             t.store(n -> new GroupEvent.Destroyed(n, t.now.wall()));
         }
-        HandOverFlow.sagaEnded(t, saga);
+        HandOverFlow.sagaEnded(t, saga, served);
         MemberRules.sagaEnded(t, id, saga);
     }
 

@@ -1,19 +1,26 @@
 package sfo.agent.rules.member;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import sfo.agent.rules.readiness.MaintenanceRules;
+import sfo.agent.rules.readiness.MoveRules;
 import sfo.agent.rules.readiness.UndoRules;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.protocol.control.Answer;
+import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Reason;
 import sfo.protocol.peer.GroupMessage;
 
-/** An undo on the active appliance, while it still serves: resyncs the home, then starts the handover. */
+/**
+ * An undo on the active appliance, while it still serves: resyncs the home, then starts the handover. A move joins in at
+ * {@link #start}, with another destination.
+ */
 final class UndoFlow {
     private UndoFlow() {}
 
@@ -36,44 +43,62 @@ final class UndoFlow {
                     "there is nothing to undo: " + home + " is the home of group " + t.me.group(), List.of()));
             return;
         }
-        List<Reason> reasons = against(t, home, u);
-        if (reasons.isEmpty() && u.request().dryRun()) {
+        start(t, wish, home, u.request().dryRun());
+    }
+
+    /** Starts to hand the group over to {@code to}, for the undo or move that is in progress. */
+    static void start(DecisionContext t, String wish, String to, boolean dryRun) {
+        List<Reason> reasons = against(t, to);
+        if (reasons.isEmpty() && dryRun) {
             reasons = UndoRules.idleMirrors(
                     t.mirrors,
-                    Objects.requireNonNull(t.beats.get(home)).mirrors(),
+                    Objects.requireNonNull(t.beats.get(to)).mirrors(),
                     t.state().unmirrored());
         }
         if (!reasons.isEmpty()) {
-            t.finish(servesOn(t, reasons));
-        } else if (u.request().dryRun()) {
+            t.finish(servesOn(t, to, "", reasons));
+        } else if (dryRun) {
             t.operation = Optional.empty();
             FailoverFlow.showPlan(t, wish, new OperatorRequest.ShowPlan(true));
         } else {
-            if (u.request().acceptLoss()) {
+            if (acceptsLoss(t)) {
                 t.act(new MemberEffect.AcceptLoss(true));
             }
-            mirroring(t, new Operation.Stage.Mirroring(home, t.now.nanos(), List.of()), u);
+            mirroring(t, new Operation.Stage.Mirroring(to, t.now.nanos(), List.of()));
         }
     }
 
-    private static List<Reason> against(DecisionContext t, String to, OperatorRequest.Undo u) {
-        return UndoRules.refusing(
-                UndoRules.mayReturn(to, Optional.ofNullable(t.beats.get(to)), t.me.group()),
-                Optional.empty(),
-                u.request().acceptLoss());
+    private static OperatorRequest request(DecisionContext t) {
+        return t.operation.orElseThrow().what();
     }
 
-    private static Answer servesOn(DecisionContext t, List<Reason> reasons) {
-        return Answer.refused(
-                "cannot undo the failover of " + t.me.group() + ". " + t.me.self() + " is still serving the group.",
-                reasons);
+    private static boolean isMove(DecisionContext t) {
+        return request(t) instanceof OperatorRequest.Planned;
     }
 
-    static void mirroring(DecisionContext t, Operation.Stage.Mirroring s, OperatorRequest.Undo u) {
-        List<Reason> reasons = against(t, s.to(), u);
+    private static boolean acceptsLoss(DecisionContext t) {
+        return request(t) instanceof OperatorRequest.Undo u && u.request().acceptLoss();
+    }
+
+    private static List<Reason> against(DecisionContext t, String to) {
+        Optional<GroupMessage.Beat> beat = Optional.ofNullable(t.beats.get(to));
+        List<Reason> reasons = new ArrayList<>(MaintenanceRules.barred(t.definition(), to));
+        reasons.addAll(
+                isMove(t) ? MoveRules.mayReceive(to, beat, t.me.group()) : UndoRules.mayReturn(to, beat, t.me.group()));
+        return UndoRules.refusing(reasons, Optional.empty(), acceptsLoss(t));
+    }
+
+    /** @param detail empty, or a colon and the cause */
+    static Answer servesOn(DecisionContext t, String to, String detail, List<Reason> reasons) {
+        String what = isMove(t) ? "move " + t.me.group() + " to " + to : "undo the failover of " + t.me.group();
+        return Answer.refused("cannot " + what + detail + ". " + t.me.self() + " is still serving the group.", reasons);
+    }
+
+    static void mirroring(DecisionContext t, Operation.Stage.Mirroring s) {
+        List<Reason> reasons = against(t, s.to());
         Optional<GroupMessage.Beat> beat = Optional.ofNullable(t.beats.get(s.to()));
         if (beat.isPresent() && !reasons.isEmpty()) {
-            giveUp(t, servesOn(t, reasons));
+            giveUp(t, servesOn(t, s.to(), "", reasons));
             return;
         }
         // one that falls silent is waited for like a mirror: its disk is busy with what it keeps aside, or its agent
@@ -88,16 +113,9 @@ final class UndoFlow {
             Duration idle = Duration.ofNanos(t.now.nanos() - movedAt);
             t.stage(new Operation.Stage.Mirroring(s.to(), movedAt, home));
             if (idle.compareTo(UndoRules.MIRROR_BEGINS) > 0) {
-                giveUp(
-                        t,
-                        beat.isEmpty()
-                                ? servesOn(t, reasons)
-                                : Answer.refused(
-                                        "cannot undo the failover of " + t.me.group() + ": the resync to " + s.to()
-                                                + " made no progress for " + idle.toSeconds() + " s; " + behind.get()
-                                                + " (" + details(t) + "). " + t.me.self()
-                                                + " is still serving the group.",
-                                        List.of()));
+                String stalled = ": the resync to " + s.to() + " made no progress for " + idle.toSeconds() + " s; "
+                        + behind.get() + " (" + details(t) + ")";
+                giveUp(t, servesOn(t, s.to(), beat.isEmpty() ? "" : stalled, reasons));
             } else {
                 t.show("resync", "Resync " + s.to(), "running", 0, behind.get());
             }
@@ -109,15 +127,19 @@ final class UndoFlow {
                 "done",
                 t.millisSince(t.operation.orElseThrow().began()),
                 "");
+        String word = request(t).word();
         if (!t.holds() || t.state().openOperation().isPresent()) {
-            t.finish(MemberRules.wrongAppliance(t, "undo"));
+            t.finish(MemberRules.wrongAppliance(t, word));
             return;
         }
+        Operator by = request(t) instanceof OperatorRequest.Planned move
+                ? move.by()
+                : ((OperatorRequest.Undo) request(t)).by();
         String saga = t.state().servingSaga().orElseThrow();
         t.stage(new Operation.Stage.Begun());
         t.carriedOutBy(saga);
-        t.store(n -> new GroupEvent.OperationReopened(n, saga, "undo", t.now.wall()));
-        t.saga(saga, new SagaInput.Undo(s.to(), u.by().user(), u.by().reason()));
+        t.store(n -> new GroupEvent.OperationReopened(n, saga, word, t.now.wall()));
+        t.saga(saga, new SagaInput.Undo(s.to(), by.user(), by.reason(), isMove(t)));
     }
 
     private static String details(DecisionContext t) {

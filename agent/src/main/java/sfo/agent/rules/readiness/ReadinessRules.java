@@ -309,7 +309,8 @@ public final class ReadinessRules {
                         address ? "ADDRESS-ANSWERS" : "PEER-ALIVE",
                         Weight.BLOCKS,
                         evidence.channel() + ": " + evidence.detail(),
-                        "power off " + dossier.appliance() + ", then run: sfo failover " + group.name()));
+                        "for a planned switchover, run: sfo move " + group.name() + "; if " + dossier.appliance()
+                                + " has failed, power it off, then run: sfo failover " + group.name()));
             }
         }
         if (dossier.verdict().equals("UNKNOWN")) {

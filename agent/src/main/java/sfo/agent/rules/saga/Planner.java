@@ -278,4 +278,38 @@ public final class Planner {
         all.addAll(others);
         return all;
     }
+
+    /**
+     * The plan of a group that was received in a handover, as it is reverted for the next one. Reverting a mirror step
+     * would disconnect the replica before the volume is demoted, and only a demotion with a running mirror leaves both
+     * copies provably equal. Applying the step again, after an abandoned handover, would use a stale target.
+     */
+    public static Plan withoutMirrorSteps(Plan plan) {
+        if (plan.steps().stream().noneMatch(Planner::isMirror)) {
+            return plan;
+        }
+        List<Step> steps = plan.steps().stream()
+                .filter(step -> !isMirror(step))
+                .map(step ->
+                        new Step(
+                                step.id(),
+                                step.phase(),
+                                step.resource(),
+                                step.after().stream()
+                                        .flatMap(id -> plan
+                                                .step(id)
+                                                .filter(Planner::isMirror)
+                                                .map(Step::after)
+                                                .orElse(List.of(id))
+                                                .stream())
+                                        .toList(),
+                                step.limitMillis(),
+                                step.essential()))
+                .toList();
+        return new Plan(plan.group(), plan.appliance(), plan.from(), steps);
+    }
+
+    private static boolean isMirror(Step step) {
+        return step.resource() instanceof Resource.MirroredVolume;
+    }
 }

@@ -35,7 +35,11 @@ public sealed interface SagaInput extends SagaRequest {
     record Checked(String missing) implements SagaInput {}
 
     /** Replay the inverses, then hand over. */
-    record Undo(String to, String user, String reason) implements SagaInput {}
+    record Undo(String to, String user, String reason, boolean move) implements SagaInput {
+        public Undo(String to, String user, String reason) {
+            this(to, user, reason, false);
+        }
+    }
 
     /** Replay the inverses: another appliance holds the group. */
     record Release(String why) implements SagaInput {}

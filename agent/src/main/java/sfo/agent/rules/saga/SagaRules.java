@@ -82,8 +82,8 @@ public final class SagaRules {
             checked(t, in);
         } else if (input instanceof SagaInput.Undo in) {
             if (!state.back() && state.opened().isPresent()) {
-                t.store(n -> new SagaEvent.UndoRequested(n, in.to(), in.user(), in.reason(), now));
-                t.turnBack("undo");
+                t.store(n -> new SagaEvent.UndoRequested(n, in.to(), in.user(), in.reason(), now, in.move()));
+                t.turnBack(in.move() ? "move" : "undo");
             }
             t.advance();
         } else if (input instanceof SagaInput.Release in) {

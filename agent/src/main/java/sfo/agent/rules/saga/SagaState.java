@@ -130,6 +130,11 @@ public record SagaState(
         return opened.orElseThrow().kind() == SagaEvent.Kind.HAND_OVER && !wasOpen;
     }
 
+    /** What the operator typed to start the handover, for messages. */
+    public String handOverWord() {
+        return undo.filter(SagaEvent.UndoRequested::move).isPresent() ? "move" : "undo";
+    }
+
     /** As far as is known. */
     private boolean isOpen() {
         return plan().steps().stream()
@@ -170,7 +175,8 @@ public record SagaState(
         } else if (event instanceof SagaEvent.InverseFailed e) {
             return next.mark(e.step(), Mark.FAILED, e.why(), 0, e.attempt());
         } else if (event instanceof SagaEvent.UndoRequested e) {
-            return next.handing(Optional.of(e), Optional.empty(), Optional.empty(), ended);
+            return next.adjust(Planner.withoutMirrorSteps(plan()), before, adjusting)
+                    .handing(Optional.of(e), Optional.empty(), Optional.empty(), ended);
         } else if (event instanceof SagaEvent.Permitted e) {
             return next.handing(undo, Optional.of(e), handOver, ended);
         } else if (event instanceof SagaEvent.HandOverEnded e) {
@@ -181,11 +187,11 @@ public record SagaState(
             return next.handing(undo, permitted, handOver, Optional.of(e));
         }
         if (event instanceof SagaEvent.AdjustIntended e) {
-            return next.adjust(plan(), before.orElse(Map.of()), Optional.of(e));
+            return next.adjust(plan(), before, Optional.of(e));
         } else if (event instanceof SagaEvent.AdjustEnded e) {
             return e.done() && adjusting.isPresent()
                     ? next.adjusted(adjusting.orElseThrow())
-                    : next.adjust(plan(), before.orElse(Map.of()), Optional.empty());
+                    : next.adjust(plan(), before, Optional.empty());
         }
         throw new IllegalStateException("no rule for " + event);
     }
@@ -312,21 +318,21 @@ public record SagaState(
     private SagaState adjusted(SagaEvent.AdjustIntended change) {
         Map<String, Facts> facts = new HashMap<>(change.before());
         facts.putAll(before.orElse(Map.of()));
-        SagaState changed = adjust(change.plan(), Map.copyOf(facts), Optional.empty());
+        SagaState changed = adjust(change.plan(), Optional.of(Map.copyOf(facts)), Optional.empty());
         for (Step step : change.plan().steps()) {
             changed = changed.mark(step.id(), Mark.DONE, "", 0, 0);
         }
         return changed;
     }
 
-    private SagaState adjust(Plan plan, Map<String, Facts> facts, Optional<SagaEvent.AdjustIntended> change) {
+    private SagaState adjust(Plan plan, Optional<Map<String, Facts>> facts, Optional<SagaEvent.AdjustIntended> change) {
         SagaEvent.Opened o = opened.orElseThrow();
         SagaEvent.Opened replanned = new SagaEvent.Opened(
                 o.ordinal(), o.saga(), o.kind(), plan, o.claim(), o.boot(), o.user(), o.reason(), o.dossier(), o.at());
         return new SagaState(
                 ordinal,
                 Optional.of(replanned),
-                Optional.of(facts),
+                facts,
                 marks,
                 notes,
                 millis,

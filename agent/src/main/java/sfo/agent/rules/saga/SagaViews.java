@@ -26,7 +26,7 @@ public final class SagaViews {
                 opened.claim(),
                 phase(state),
                 opened.user(),
-                opened.reason(),
+                reason(state),
                 opened.at(),
                 state.ended().map(SagaEvent.Ended::at),
                 steps(state),
@@ -41,7 +41,17 @@ public final class SagaViews {
                 .name()
                 .toLowerCase(Locale.ROOT)
                 .replace("_", "");
-        return state.undo().isPresent() ? kind + ", undo" : kind;
+        return state.undo().isPresent() ? kind + ", " + state.handOverWord() : kind;
+    }
+
+    /** A move continues the saga that brought the group here, so its operator and reason are appended. */
+    private static String reason(SagaState state) {
+        String first = state.opened().orElseThrow().reason();
+        return state.undo()
+                .filter(SagaEvent.UndoRequested::move)
+                .map(move -> (first.isEmpty() ? "" : first + "; ") + "move to " + move.to() + " by " + move.user()
+                        + (move.reason().isEmpty() ? "" : ": " + move.reason()))
+                .orElse(first);
     }
 
     private static String phase(SagaState state) {
@@ -80,6 +90,11 @@ public final class SagaViews {
 
     /** @param back whether an undo failed and this saga serves the group again */
     public static Answer answer(SagaState state, boolean back, long millis) {
+        return answer(state, back, millis, "undo");
+    }
+
+    /** @param word the command that failed, if {@code back} */
+    public static Answer answer(SagaState state, boolean back, long millis, String word) {
         SagaEvent.Opened opened = state.opened().orElseThrow();
         SagaEvent.Ended ended = state.ended().orElseThrow();
         String group = opened.plan().group();
@@ -98,14 +113,16 @@ public final class SagaViews {
             return back
                     ? Answer.of(
                                     ExitCode.ROLLED_BACK,
-                                    "the undo failed"
+                                    "the " + word + " failed"
                                             + (why.isEmpty() ? "" : " (" + why + ")") + "; "
                                             + self + " serves group " + group + " again")
                             .with(view)
                     : Answer.done(self + " serves group " + group + " after " + millis + " ms", view);
         } else if (state.undo().isPresent()) {
             return Answer.done(
-                    state.undo().get().to() + " serves group " + group + " again after " + millis + " ms", view);
+                    state.undo().get().to() + " serves group " + group
+                            + (state.undo().get().move() ? "" : " again") + " after " + millis + " ms",
+                    view);
         }
         String undone = "the operation failed and was rolled back: " + state.why();
         return back || state.lostWhileOpen(opened.boot())

@@ -125,7 +125,7 @@ class RenderTest {
                 2  servers  1      Create network namespace for g1 (failure is not fatal)
                 """);
         assertThat(OperationTables.plan(view, false, true, 80)).contains("id: servers.x");
-        assertThat(OperationTables.plan(view, true, false, 80)).contains("b hands g1 back", "STEP TO UNDO");
+        assertThat(OperationTables.plan(view, true, false, 80)).contains("b hands g1 over", "STEP TO UNDO");
     }
 
     @Test

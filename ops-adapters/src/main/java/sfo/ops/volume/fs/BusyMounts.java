@@ -30,6 +30,6 @@ public final class BusyMounts {
                         "MOUNT-BUSY",
                         Reason.Weight.BLOCKS,
                         point + " is in use by " + String.join(", ", users),
-                        "stop or unmount these before the undo"));
+                        "stop or unmount these before the undo or move"));
     }
 }

@@ -1,0 +1,20 @@
+package sfo.agent.operations;
+
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.Progress;
+import sfo.protocol.control.Requests.Operator;
+
+/** Planned changes of where groups are served. Any member accepts them. */
+public interface MoveOperations {
+    /** Hands the group over to another member. The body of a dry run is the plan that the active appliance would revert. */
+    CompletionStage<Answer> move(String group, String to, boolean dryRun, Operator by, Consumer<Progress> progress);
+
+    /** Makes the active appliance the group's home. */
+    CompletionStage<Answer> adopt(String group, boolean dryRun, Operator by);
+
+    /** Starts or ends an appliance's maintenance in all of its groups. Starting it moves the groups away. */
+    CompletionStage<Answer> maintenance(
+            String appliance, boolean on, boolean dryRun, Operator by, Consumer<Progress> progress);
+}

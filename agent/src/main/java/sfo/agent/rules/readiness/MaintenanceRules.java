@@ -1,0 +1,87 @@
+package sfo.agent.rules.readiness;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.Volume;
+
+/**
+ * What it means for a member to be in maintenance. Planned operations do not bring a group to it. A failover does, with a
+ * warning, because the alternative is an outage.
+ */
+public final class MaintenanceRules {
+    private MaintenanceRules() {}
+
+    /** Why no planned operation may make {@code member} the active appliance or the home; empty if it may. */
+    public static List<Reason> barred(GroupDefinition group, String member) {
+        return group.maintenance().contains(member) ? List.of(inMaintenance(member, Weight.BLOCKS, "")) : List.of();
+    }
+
+    /** The warnings for status, check and failover. */
+    public static List<Reason> warnings(GroupDefinition group, String active) {
+        return group.maintenance().stream()
+                .map(member -> member.equals(active)
+                        ? new Reason(
+                                "IN-MAINTENANCE",
+                                Weight.WARNS,
+                                member + " is in maintenance but is the active appliance; do not shut it down",
+                                "to move the group away, run: sfo maintenance on " + member
+                                        + "; to keep it there, run: sfo maintenance off " + member)
+                        : inMaintenance(member, Weight.WARNS, "; only a failover brings the group to it"))
+                .toList();
+    }
+
+    private static Reason inMaintenance(String member, Weight weight, String consequence) {
+        return new Reason(
+                "IN-MAINTENANCE",
+                weight,
+                member + " is in maintenance" + consequence,
+                "when the work is finished, run: sfo maintenance off " + member);
+    }
+
+    /** Where the group may go when {@code leaving} enters maintenance: the home first, then in the order of the members. */
+    public static List<String> destinations(GroupDefinition group, String leaving) {
+        return group.members().stream()
+                .filter(member ->
+                        !member.equals(leaving) && !group.maintenance().contains(member))
+                .sorted(Comparator.comparing(member -> !member.equals(group.home())))
+                .toList();
+    }
+
+    /** The settings that stop the group's clients while {@code member} is down, although it is only a standby. */
+    public static List<Reason> outages(GroupDefinition group, String member) {
+        List<Reason> reasons = new ArrayList<>();
+        if (group.gated() && group.voters().size() == 2) {
+            reasons.add(new Reason(
+                    "MAINTENANCE-OUTAGE",
+                    Weight.WARNS,
+                    "group " + group.name() + " has a lease and no witness, so it pauses while " + member + " is down",
+                    "first add a witness or remove the lease; see: sfo group set -h"));
+        }
+        for (Volume volume : group.volumes()) {
+            if (volume.kind().hasReplica() && volume.onLinkLoss() == Volume.LinkLoss.BLOCK) {
+                String name = group.name() + "/" + volume.name();
+                reasons.add(new Reason(
+                        "MAINTENANCE-OUTAGE",
+                        Weight.WARNS,
+                        "writes to volume " + name + " block while " + member + " is down",
+                        "first, on the active appliance, run: sfo cdp disable " + name));
+            }
+        }
+        return reasons;
+    }
+
+    /** A new group inherits the maintenance of its members from the existing groups. */
+    public static GroupDefinition inherited(GroupDefinition created, List<GroupDefinition> existing) {
+        GroupDefinition result = created;
+        for (String member : created.members()) {
+            if (existing.stream().anyMatch(group -> group.maintenance().contains(member))) {
+                result = result.withMaintenance(member, true);
+            }
+        }
+        return result;
+    }
+}

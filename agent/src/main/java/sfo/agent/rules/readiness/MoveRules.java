@@ -1,0 +1,79 @@
+package sfo.agent.rules.readiness;
+
+import java.util.List;
+import java.util.Optional;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Views.MemberView;
+import sfo.protocol.control.Views.SurveyView;
+import sfo.protocol.model.Feature;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.peer.GroupMessage.Beat;
+
+/** Decides whether a group can move to another member now. The conditions are those of an undo. */
+public final class MoveRules {
+    private MoveRules() {}
+
+    /** Why {@code to} cannot receive the group; {@code beat} is its last heartbeat, if it responds. */
+    public static List<Reason> mayReceive(String to, Optional<Beat> beat, String group) {
+        if (beat.isEmpty()) {
+            return List.of(destinationSilent(to, group));
+        }
+        if (!beat.get().standingBy()) {
+            return List.of(new Reason(
+                    "DESTINATION-BUSY",
+                    Weight.BLOCKS,
+                    to + " is not a standby: an operation is in progress there",
+                    "on " + to + ", run: sfo status " + group));
+        }
+        return UndoRules.mayReturn(to, beat, group);
+    }
+
+    public static Reason destinationSilent(String to, String group) {
+        return new Reason(
+                "DESTINATION-SILENT",
+                Weight.BLOCKS,
+                to + " is not responding; a move requires it to be online as a standby",
+                "start " + to + " and its agent, then run: sfo move " + group + " --to " + to);
+    }
+
+    /** See {@link UndoRules#stillJoining}. */
+    public static Optional<Reason> stillJoining(String to, List<MemberView> members) {
+        return UndoRules.stillJoining(to, members)
+                .map(joining -> new Reason("DESTINATION-BUSY", Weight.BLOCKS, joining.text(), joining.mend()));
+    }
+
+    /** One reason for each surveyed agent that is too old for planned moves and maintenance. */
+    public static List<Reason> outdated(List<SurveyView> surveys) {
+        return surveys.stream()
+                .filter(survey -> !survey.supports(Feature.PLANNED_MOVES))
+                .map(survey -> new Reason(
+                        Prerequisites.UPGRADE_NEEDED,
+                        Weight.BLOCKS,
+                        "the agent on " + survey.appliance()
+                                + " is an older release without planned moves and maintenance",
+                        "upgrade the agent on " + survey.appliance()))
+                .toList();
+    }
+
+    public static Answer notAMember(GroupDefinition group, String appliance) {
+        return Answer.of(
+                ExitCode.USAGE,
+                "\"" + appliance + "\" is not a member of group " + group.name() + ": expected one of "
+                        + String.join(", ", group.members()));
+    }
+
+    /** @param word the refused command */
+    public static Answer activeSilent(String word, String group, String active) {
+        String who = active.isEmpty() ? "the active appliance" : "the active appliance " + active;
+        return Answer.refused(
+                word + " refused: " + who + " is not responding. No changes were made.",
+                List.of(new Reason(
+                        "MEMBER-SILENT",
+                        Weight.BLOCKS,
+                        who + " of group " + group + " sends no heartbeats",
+                        "start its agent; if the appliance has failed, run: sfo failover " + group)));
+    }
+}
