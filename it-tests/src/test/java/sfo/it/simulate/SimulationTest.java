@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -47,6 +48,46 @@ class SimulationTest {
     @LongTest
     void everythingHolds() {
         assertEverythingHolds(SCHEDULES);
+    }
+
+    @Test
+    void everythingHoldsInAShortRunWithPlannedMoves() {
+        assertEverythingHoldsWithMoves(60);
+    }
+
+    @Test
+    @LongTest
+    void everythingHoldsWithPlannedMoves() {
+        assertEverythingHoldsWithMoves(SCHEDULES / 3);
+    }
+
+    private static void assertEverythingHoldsWithMoves(int schedules) {
+        assertThat(Simulation.search(new Core(), World.FIRST_WITH_MOVES, schedules, new Tally())
+                        .map(SimulationTest::story))
+                .isEmpty();
+    }
+
+    /** Shows that simulated moves complete; the invariants would also hold if every one were refused. */
+    @Test
+    void plannedActionsTakeAGroupAroundItsMembersAndHome() {
+        List<Action> story = List.of(
+                new Action(5_000, Action.Kind.MOVE, 1, 1, 0),
+                new Action(65_000, Action.Kind.MOVE, 1, 2, 0),
+                new Action(125_000, Action.Kind.MAINTENANCE_ON, 2, 0, 0),
+                new Action(130_000, Action.Kind.UNDO, 2, 0, 0),
+                new Action(135_000, Action.Kind.MAINTENANCE_OFF, 2, 0, 0),
+                new Action(140_000, Action.Kind.UNDO, 2, 0, 0));
+        int completed = 0;
+        for (long seed = 0; seed < 20; seed++) {
+            Simulation.Result result = Simulation.run(new Core(), seed, 3, story);
+            assertThat(result.violation()).as("seed %d", seed).isEmpty();
+            String told = String.join("\n", result.story());
+            boolean all = Stream.of("DONE b serves", "DONE c serves", "IN-MAINTENANCE", "c answers undo: DONE a serves")
+                    .allMatch(told::contains);
+            completed += all ? 1 : 0;
+        }
+        // The simulated network loses messages, so some handovers roll back.
+        assertThat(completed).isGreaterThanOrEqualTo(10);
     }
 
     private static void assertEverythingHolds(int schedules) {
