@@ -48,7 +48,9 @@ public final class SurveyRules {
                 survey.findings().forEach(reason -> reasons.add(notBlocking(reason)));
             }
         }
+        // A standby can take over without an answer from its peers, one of which may have just failed.
         asked.stream()
+                .filter(member -> active || member.equals(self))
                 .filter(member ->
                         surveys.stream().noneMatch(survey -> survey.appliance().equals(member)))
                 .forEach(member -> reasons.add(HostRules.incomplete(member, "its agent did not respond in time")));
