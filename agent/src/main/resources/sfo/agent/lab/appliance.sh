@@ -1,3 +1,4 @@
+# shellcheck shell=sh
 # Process 1 of an appliance in namespaces: sh -c THIS sfo-demo NAME [DIR:TARGET ...]
 # Killing it removes the whole appliance. It exits when its standard input is closed, that is, with the lab's process.
 set -eu

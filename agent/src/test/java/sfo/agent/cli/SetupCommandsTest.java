@@ -30,6 +30,7 @@ import sfo.config.load.SettingsFile;
 import sfo.protocol.json.Json;
 import sfo.protocol.peer.Introduction;
 import sfo.protocol.peer.JoinRequest;
+import sfo.testing.LongTest;
 
 /** Runs {@code sfo init} and {@code sfo join} against a real join service on loopback addresses. */
 @Timeout(180)
@@ -130,6 +131,7 @@ class SetupCommandsTest {
     }
 
     @Test
+    @LongTest
     void expiredAndRevokedTokensAreRefused() throws IOException {
         String token = init();
         JoinService later = startIssuer(Clock.offset(Clock.systemUTC(), Duration.ofHours(2)));
@@ -146,6 +148,7 @@ class SetupCommandsTest {
     }
 
     @Test
+    @LongTest
     void mistakesDoNotUseUpTheToken() {
         String token = init();
         startIssuer(Clock.systemUTC());
@@ -164,6 +167,7 @@ class SetupCommandsTest {
     }
 
     @Test
+    @LongTest
     void aKnownNameNeedsAReplacementTokenAndItsFormerAddresses() throws IOException {
         String first = init();
         JoinService service = startIssuer(Clock.systemUTC());

@@ -23,14 +23,14 @@ import sfo.it.harness.Tree;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
-import sfo.testing.HostTest;
+import sfo.testing.LongTest;
 
 /** I2, I3 where the survivor's own disk, a small file system that only root can mount, takes nothing more. */
 @Tag("I2")
 @Tag("I3")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(240)
-@HostTest
+@LongTest
 class FullDiskIT {
     private static final int PIECE = 64 << 10;
 

@@ -8,9 +8,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import sfo.it.harness.Pair;
+import sfo.testing.LongTest;
 
 /** Appliances that are named after their hosts, with upper-case letters and dots. */
 @Timeout(240)
+@LongTest
 class HostNamesIT {
     private static final String HOME = "NAS01";
     private static final String STANDBY = "nas2.example.com";
