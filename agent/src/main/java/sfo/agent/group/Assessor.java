@@ -379,7 +379,7 @@ final class Assessor {
                     for (LifeProbe.Finding f : around.host().probe().probe(all, device, Call.within(LOOK))) {
                         boolean target = targets.contains(f.address());
                         // only an answer shows that what is asked through that NIC gets there: so it is with witnesses
-                        boolean speaksOn = target && LivenessRules.speaksOn(f.sent(), word.age());
+                        boolean speaksOn = target && !f.answered() && LivenessRules.speaksOn(f.sent(), word.age());
                         Probe probe = new Probe(
                                 what + " " + f.address().getHostAddress(),
                                 f.device(),
@@ -387,7 +387,8 @@ final class Assessor {
                                 f.answered() || speaksOn ? Heard.ANSWER : Heard.NOTHING,
                                 speaksOn ? f.detail() + ", " + ownWords(f) : f.detail());
                         (target ? probes : seen).add(probe);
-                        if (target && f.answered()) {
+                        // In a one-way partition, the peer's own ARP request can pass for an answer. Keep listening.
+                        if (target && f.answered() && f.sent().isEmpty()) {
                             word.answered();
                         } else if (target) {
                             around.host().probe().listen(f, word::cameAgain);

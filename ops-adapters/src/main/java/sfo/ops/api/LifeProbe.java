@@ -14,7 +14,7 @@ public interface LifeProbe {
      * @param device the NIC that leads to it; empty if none does
      * @param carrier whether that NIC has carrier
      * @param answered whether anything answered: ARP or neighbour discovery, or ICMP echo
-     * @param sent where nothing answered, how long ago something last came from there by itself; empty if nothing did
+     * @param sent how long ago the address last sent anything while it was being listened for; empty if it did not
      * @param detail for people: what was sent, what came back, from which MAC
      */
     record Finding(

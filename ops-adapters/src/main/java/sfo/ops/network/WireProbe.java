@@ -128,7 +128,12 @@ final class WireProbe implements LifeProbe {
         Set<String> heard = answers.getOrDefault(address, Set.of());
         if (!heard.isEmpty()) {
             return new Finding(
-                    address, name, true, true, Optional.empty(), asked + nic.name() + ": " + String.join(", ", heard));
+                    address,
+                    name,
+                    true,
+                    true,
+                    overheard.since(address),
+                    asked + nic.name() + ": " + String.join(", ", heard));
         }
         // what could not be asked proves no more than a NIC without carrier
         return new Finding(
