@@ -20,6 +20,7 @@ import sfo.protocol.model.Invalid;
             CdpCreate.class,
             CdpCommands.Show.class,
             CdpFound.class,
+            GrowCommands.GrowVolume.class,
             CdpCommands.Enable.class,
             CdpCommands.Disable.class,
             CdpCommands.Resync.class,
@@ -27,7 +28,7 @@ import sfo.protocol.model.Invalid;
         })
 final class CdpCommands extends CommandGroup {
     /** A volume, found by its name alone where only one group has it. */
-    private record Found(GroupDefinition group, String volume) {}
+    record Found(GroupDefinition group, String volume) {}
 
     abstract static class OnVolume extends Subcommand {
         @Parameters(

@@ -22,6 +22,12 @@ final class Sizes {
         return text.contains(".") ? bytes - bytes % MIB : bytes;
     }
 
+    /** An amount to add, rounded down to a whole MiB. */
+    static long increase(String text) {
+        long bytes = parse(text, MIB, "an amount of at least 1M after the plus sign, such as +500G");
+        return bytes - bytes % MIB;
+    }
+
     /** As {@link #volume}, rounded down to whole sectors. */
     static long lun(String text) {
         long bytes = volume(text);

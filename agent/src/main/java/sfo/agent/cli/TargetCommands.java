@@ -31,6 +31,7 @@ import sfo.protocol.model.Names;
             TargetCommands.Create.class,
             TargetCommands.ListVerb.class,
             TargetCommands.SetVerb.class,
+            GrowCommands.GrowLun.class,
             TargetCommands.Destroy.class
         })
 final class TargetCommands extends CommandGroup {

@@ -88,6 +88,7 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
 
     private final GroupEnvironment around;
     private final PeerSums sums;
+    private final ActorRef<GrowthFinisher.Command> growth;
     private final TimerScheduler<Command> timers;
     private final Map<String, Standing> groups = new HashMap<>();
     private final Map<String, List<MirrorState>> states = new HashMap<>();
@@ -112,6 +113,7 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
         this.around = around;
         this.sums = sums;
         this.timers = timers;
+        this.growth = context.spawn(GrowthFinisher.create(around), "growth");
         ActorRef<Command> self = context.getSelf();
         mirror().watch((group, volume) -> self.tell(new Changed(group)));
     }
@@ -134,6 +136,7 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
     }
 
     private Behavior<Command> standing(Standing c) {
+        growth.tell(new GrowthFinisher.GroupChanged(c));
         if (c.gone()) {
             groups.remove(c.group().name());
             return paced();
@@ -370,6 +373,8 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
             provision(m, m.volume());
         } else if (message instanceof MirrorMessage.PrepareReplica m) {
             provision(m, m.volume());
+        } else if (message instanceof MirrorMessage.ResizeReplica || message instanceof MirrorMessage.ReplicaResized) {
+            growth.tell(new GrowthFinisher.PeerSays(message));
         } else if (message instanceof MirrorMessage.AskSums m) {
             sums(m);
         } else if (message instanceof MirrorMessage.DestroyReplica m && (standing == null || !standing.holds())) {
@@ -393,6 +398,13 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
                     : "the claim known on " + around.self() + " is "
                             + standing.claim().tag() + (standing.holds() ? ", and that appliance is active" : "");
             refuse(m, why);
+            return;
+        }
+        if (Optional.ofNullable(standing)
+                .flatMap(known -> known.group().volume(m.volume().name()))
+                .filter(known -> known.bytes() < m.volume().bytes())
+                .isPresent()) {
+            refuse(m, around.self() + " has not stored the volume's new size yet");
             return;
         }
         String key = "open " + m.group() + " " + m.volume().name();

@@ -8,7 +8,7 @@ import sfo.ops.volume.Mirror;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.peer.MirrorMessage;
 
-/** Carries out a request to check, wipe, create or discard a replica's backing on this appliance. */
+/** Carries out a request to check, wipe, create, grow or discard a replica's backing on this appliance. */
 public final class ReplicaRequests {
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
@@ -24,6 +24,8 @@ public final class ReplicaRequests {
                 case CHECK -> mirror.checkBacking(m.group(), m.volume(), false, call);
                 case CHECK_FOR_WIPE -> mirror.checkBacking(m.group(), m.volume(), true, call);
                 case WIPE -> mirror.wipeBacking(m.group(), m.volume(), call);
+                case CHECK_GROWTH -> mirror.growth().check(m.group(), m.volume(), call);
+                case GROW -> mirror.growth().prepare(m.group(), m.volume(), call);
                 case DISCARD -> {
                     MirrorState state = mirror.state(m.group(), m.volume(), call);
                     if (state.sync() == MirrorState.Sync.NEW && !ReplicaRules.isMissing(state)) {

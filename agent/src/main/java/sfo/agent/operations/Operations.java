@@ -15,6 +15,8 @@ public interface Operations {
 
     VolumeOperations volumes();
 
+    GrowthOperations growth();
+
     PackageOperations packages();
 
     PeerOperations peers();

@@ -10,7 +10,7 @@ import sfo.protocol.control.Requests;
 /** Creates volumes and controls their replication. */
 public interface VolumeOperations {
 
-    /** Where a volume is mounted on whoever holds its group. */
+    /** Where a volume is mounted on the active appliance. */
     Path mountPoint(String group, String volume);
 
     /** Those of a pattern in one change, with the pattern. */

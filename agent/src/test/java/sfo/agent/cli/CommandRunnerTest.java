@@ -786,6 +786,8 @@ class CommandRunnerTest {
             Map.entry("cdp enable", "tank"),
             Map.entry("cdp disable", "tank"),
             Map.entry("cdp resync", "tank"),
+            Map.entry("cdp grow", "tank --size +1G"),
+            Map.entry("target grow", "g1 vm --lun 1 --size +1G"),
             Map.entry("cdp destroy", "tank"),
             Map.entry("backup now", ""),
             Map.entry("backup list", ""),
@@ -821,6 +823,8 @@ class CommandRunnerTest {
             "auto destroy",
             "cdp disable",
             "cdp resync",
+            "cdp grow",
+            "target grow",
             "cdp destroy");
 
     private static final Set<String> LEAD_TO_OTHERS = Set.of(

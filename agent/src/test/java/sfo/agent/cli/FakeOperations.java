@@ -17,6 +17,7 @@ import sfo.agent.operations.ApplianceOperations;
 import sfo.agent.operations.BackupOperations;
 import sfo.agent.operations.FailoverOperations;
 import sfo.agent.operations.GroupOperations;
+import sfo.agent.operations.GrowthOperations;
 import sfo.agent.operations.MoveOperations;
 import sfo.agent.operations.Operations;
 import sfo.agent.operations.PackageOperations;
@@ -487,6 +488,11 @@ public final class FakeOperations
     @Override
     public FailoverOperations failovers() {
         return this;
+    }
+
+    @Override
+    public GrowthOperations growth() {
+        return new FakeGrowth();
     }
 
     @Override

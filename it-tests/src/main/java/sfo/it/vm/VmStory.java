@@ -24,7 +24,7 @@ class VmStory {
     final VmLab lab;
     private final Scenario scenario;
     final Sfo sfo;
-    private final List<Workload> clients = new ArrayList<>();
+    final List<Workload> clients = new ArrayList<>();
     private final Map<String, Long> millis = new LinkedHashMap<>();
     private long begun = System.nanoTime();
 
@@ -82,7 +82,7 @@ class VmStory {
             lab.startAgent(appliance);
         }
         if (scenario != Scenario.address) {
-            lab.connectDrbd();
+            connectDrbd();
         }
         for (String appliance : Lab.APPLIANCES) {
             sfo.await(appliance, "both agents are up", LIMIT, Sfo::allUp);
@@ -98,6 +98,10 @@ class VmStory {
         // b needs a backup of a before it may take over
         sfo.awaitDone("a", LIMIT, "backup", "now");
         done("served");
+    }
+
+    void connectDrbd() throws IOException {
+        lab.connectDrbd();
     }
 
     final void onA(String line) throws IOException {
@@ -141,7 +145,7 @@ class VmStory {
     void mirroredBy(String holder) throws IOException {}
 
     /** Until each client has written one more record. */
-    private void goOn(String holder) throws IOException {
+    final void goOn(String holder) throws IOException {
         for (Workload client : clients) {
             try {
                 if (!client.log().awaitAfter(System.nanoTime(), LIMIT)) {
@@ -170,7 +174,7 @@ class VmStory {
         begun = now;
     }
 
-    private Report report(List<String> differences) throws IOException {
+    final Report report(List<String> differences) throws IOException {
         clients.forEach(Workload::stop);
         long acknowledged = 0;
         List<String> lost = new ArrayList<>();

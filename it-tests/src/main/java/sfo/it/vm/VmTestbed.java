@@ -44,6 +44,8 @@ public final class VmTestbed implements Callable<Integer> {
         kernel,
         /** agents, and a volume on DRBD whose sides have both written alone */
         split,
+        /** agents, and volumes that grow */
+        grow,
         /** agents, and a group of nothing but an address */
         address
     }
@@ -67,6 +69,7 @@ public final class VmTestbed implements Callable<Integer> {
             description = "drbd (default): agents, a volume on DRBD, and NFS clients; kernel: the same by the kernel's"
                     + " NFS server and LIO, with shares, disks and auto-services; split: DRBD with writes on"
                     + " both sides that the other lacks; address: agents, and an address alone;"
+                    + " grow: ext4 grows on DRBD and on the built-in mirror;"
                     + " contract: the tests of adapters that need such a kernel;"
                     + " adapter: a volume on DRBD, without agents; lun: the same on a LUN that both reach; mirror: our"
                     + " own mirror, by the kernel's NBD client and by FUSE; memory: the same with no memory left")
@@ -111,6 +114,7 @@ public final class VmTestbed implements Callable<Integer> {
                 case mirror -> new MirrorStory(lab).tell();
                 case memory -> new MirrorStory(lab).exhaust();
                 case split -> new SplitStory(lab).tell();
+                case grow -> new GrowStory(lab).tell();
                 case kernel -> new KernelStory(lab).tell();
                 case drbd, address -> new VmStory(lab, scenario).tell();
             };

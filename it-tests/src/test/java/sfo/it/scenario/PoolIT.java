@@ -72,6 +72,7 @@ class PoolIT {
     }
 
     @Test
+    @LongTest
     void aPoolIsTakenOverAfterAPowerCutAndGivenBackWithEverythingInIt() throws Exception {
         onA("cdp create demo/tank --size 128M --fs zfs");
         onA("share create demo s --smb --guest --volume tank");
@@ -84,11 +85,15 @@ class PoolIT {
         try (Workload onA = smb(lab)) {
             onA.start();
             awaitMore(onA, 5);
+            onA("cdp grow demo/tank --size 256M -y");
             lab.cutPower("a");
             sfo.must("b", "failover", Lab.GROUP, "--reason", "a lost its power");
             awaitMore(onA, 3);
             assertNothingLost(onA);
         }
+        assertThat(Long.parseLong(inside("b", "zfs", "get", "-Hpo", "value", "available", POOL)
+                        .strip()))
+                .isGreaterThan(128L << 20);
         assertThat(inside("b", "stat", "-c", "%s", ROOT + "/home/zeros").strip())
                 .isEqualTo("1048576");
         assertThat(inside("b", "zfs", "get", "-H", "-o", "value", "compression", POOL + "/home")

@@ -22,6 +22,15 @@ public interface LunFiles {
      */
     void keepSecret(String group, IscsiTarget target, Optional<Path> secret) throws HostException;
 
+    /**
+     * Extends an existing file to the LUN's size. A file that is larger than its LUN is served whole.
+     *
+     * @throws HostException if there is no room; then the file is unchanged
+     */
+    default void grow(String group, Lun lun, Call call) throws HostException {
+        throw new HostException("this host cannot grow LUNs");
+    }
+
     /** Removes one that was made in vain. */
     void remove(String group, Lun lun, Call call) throws HostException;
 }

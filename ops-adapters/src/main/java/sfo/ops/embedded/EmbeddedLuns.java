@@ -30,12 +30,25 @@ final class EmbeddedLuns implements LunFiles {
             }
             Path file = Volumes.inside(host.volumes().data(id), lun.path());
             if (Files.exists(file)) {
-                need(file, lun);
+                if (Files.size(file) != lun.bytes()) {
+                    throw new IOException("LUN " + lun.number() + ": " + file + " has " + Files.size(file)
+                            + " bytes: expected " + lun.bytes());
+                }
                 return false;
             }
             host.volumes().write(id, lun.path(), lun.bytes() - 1, new byte[1], false);
             return true;
         }));
+    }
+
+    @Override
+    public void grow(String group, Lun lun, Call call) throws HostException {
+        VolumeId id = new VolumeId(group, lun.volume());
+        host.change(() -> {
+            if (Files.size(Volumes.inside(host.volumes().data(id), lun.path())) < lun.bytes()) {
+                host.volumes().write(id, lun.path(), lun.bytes() - 1, new byte[1], false);
+            }
+        });
     }
 
     /** Nobody logs in here. */
@@ -59,10 +72,10 @@ final class EmbeddedLuns implements LunFiles {
         });
     }
 
-    /** @throws IOException unless the file is there and has the LUN's size */
+    /** @throws IOException unless the file is there and has at least the LUN's size */
     static void need(Path file, Lun lun) throws IOException {
         long bytes = Files.exists(file) ? Files.size(file) : -1;
-        if (bytes != lun.bytes()) {
+        if (bytes < lun.bytes()) {
             throw new IOException("LUN " + lun.number() + ": " + file
                     + (bytes < 0 ? " does not exist" : " has " + bytes + " bytes: expected " + lun.bytes()));
         }

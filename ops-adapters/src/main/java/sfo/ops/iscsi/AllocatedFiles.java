@@ -1,6 +1,7 @@
 package sfo.ops.iscsi;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,6 +43,9 @@ public final class AllocatedFiles implements LunFiles {
             }
             if (Files.exists(file)) {
                 need(file, lun);
+                if (bytes(file) > lun.bytes()) {
+                    throw wrongSize(file, lun);
+                }
                 return false;
             }
             Files.createDirectories(folder);
@@ -64,6 +68,36 @@ public final class AllocatedFiles implements LunFiles {
             throw new HostException("cannot create " + file + ": " + e, e);
         } finally {
             delete(fresh);
+        }
+    }
+
+    @Override
+    public void grow(String group, Lun lun, Call call) throws HostException {
+        Path file = mountPoints.apply(group, lun.volume()).resolve(lun.path());
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+            long size = channel.size();
+            long more = lun.bytes() - size;
+            long free = Files.getFileStore(file).getUsableSpace();
+            if (free < more) {
+                throw new HostException("the LUN needs " + (more >> 20) + " MiB more, but volume " + lun.volume()
+                        + " has " + (free >> 20) + " MiB free; free up space, or enlarge the volume with sfo cdp grow");
+            }
+            if (more > 0) {
+                // The size changes in one step, after all space has been allocated.
+                exec.need(
+                        call,
+                        "fallocate",
+                        "--keep-size",
+                        "--offset",
+                        Long.toString(size),
+                        "--length",
+                        Long.toString(more),
+                        file.toString());
+                channel.write(ByteBuffer.allocate(1), lun.bytes() - 1);
+            }
+            channel.force(true);
+        } catch (IOException e) {
+            throw new HostException("cannot grow " + file + ": " + e, e);
         }
     }
 
@@ -96,7 +130,7 @@ public final class AllocatedFiles implements LunFiles {
                 && !Files.getAttribute(folder, "unix:dev").equals(Files.getAttribute(folder.resolve(".."), "unix:dev"));
     }
 
-    /** @throws HostException unless each LUN's file is there and has its size */
+    /** @throws HostException unless each LUN's file is there and has at least its size */
     static void need(IscsiServer server) throws HostException {
         for (IscsiTarget target : server.targets()) {
             for (Lun lun : target.luns()) {
@@ -111,10 +145,14 @@ public final class AllocatedFiles implements LunFiles {
             throw new HostException("LUN " + lun.number() + ": " + file
                     + " does not exist and will not be replaced by an empty LUN; if the file was moved, move it back");
         }
-        if (bytes != lun.bytes()) {
-            throw new HostException("LUN " + lun.number() + ": " + file + " has " + bytes + " bytes, expected "
-                    + lun.bytes() + "; move the file away or specify its actual size");
+        if (bytes < lun.bytes()) {
+            throw wrongSize(file, lun);
         }
+    }
+
+    private static HostException wrongSize(Path file, Lun lun) throws HostException {
+        return new HostException("LUN " + lun.number() + ": " + file + " has " + bytes(file) + " bytes, expected "
+                + lun.bytes() + "; move the file away or specify its actual size");
     }
 
     /** Its size; less than 0 if there is no such file. */

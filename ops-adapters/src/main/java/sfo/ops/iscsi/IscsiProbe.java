@@ -75,7 +75,7 @@ final class IscsiProbe {
             if (!serial.equals(lun.serial())) {
                 return "the serial number is " + serial + ", expected " + lun.serial();
             }
-            return bytes == lun.bytes() ? "" : "the LUN has " + bytes + " bytes, expected " + lun.bytes();
+            return bytes >= lun.bytes() ? "" : "the LUN has " + bytes + " bytes, expected " + lun.bytes();
         } catch (IOException e) {
             return String.valueOf(e.getMessage());
         }

@@ -143,7 +143,7 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
         Map<Integer, ServedTarget> there = new TreeMap<>();
         String shown = control.targets(call);
         for (ServedTarget target : ServedTarget.parse(shown)) {
-            if (wanted.stream().anyMatch(w -> isSame(w, target))) {
+            if (wanted.stream().anyMatch(w -> isSame(w, target) && !target.isResizedIn(w))) {
                 there.put(target.id(), target);
             } else {
                 control.deleteTarget(target.id(), call);

@@ -127,7 +127,7 @@ public final class KernelIscsiAdapter implements Adapter<IscsiServer> {
         List<ServedTarget> stay = new ArrayList<>();
         for (ServedTarget there : lio.all()) {
             Optional<ServedTarget> same = wanted.stream()
-                    .filter(target -> target.withDisksOf(there).equals(there))
+                    .filter(target -> target.withDisksOf(there).equals(there) && !there.isResizedIn(target))
                     .findFirst();
             if (same.isPresent() && lio.isOpen(there, resource.portals())) {
                 lio.change(there, same.get());

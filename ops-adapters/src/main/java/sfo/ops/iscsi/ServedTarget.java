@@ -53,13 +53,16 @@ record ServedTarget(
 
     private static final String EVERYONE = "ALL";
     private static final Pattern TARGET = Pattern.compile("^Target (\\d+): (\\S+)$");
+    private static final Pattern MEGABYTES = Pattern.compile("(\\d+) MB");
     private static final Pattern FIELD = Pattern.compile("^ +([^:]+): ?(.*)$");
 
     static ServedTarget of(IscsiTarget target, Map<String, String> mounts) throws HostException {
         SortedMap<Integer, Disk> disks = new TreeMap<>();
         for (Lun lun : target.luns()) {
             Path file = file(target, lun, mounts);
-            disks.put(lun.number(), new Disk(file.toString(), lun.serial(), true, lun.bytes()));
+            // The file is larger if the agent stopped while it grew the LUN. Initiators may have written there.
+            long bytes = Math.max(lun.bytes(), AllocatedFiles.bytes(file));
+            disks.put(lun.number(), new Disk(file.toString(), lun.serial(), true, bytes));
         }
         SortedSet<String> access = new TreeSet<>(target.initiators());
         if (!target.clients().isEmpty()) {
@@ -143,9 +146,26 @@ record ServedTarget(
                     path,
                     lun.getOrDefault("SCSI SN", ""),
                     lun.getOrDefault("Backing store flags", "").contains("sync"),
-                    AllocatedFiles.bytes(Path.of(path)));
+                    servedBytes(Path.of(path), lun.getOrDefault("Size", "")));
             targets.get(targets.size() - 1).disks().put(Integer.parseInt(lun.getOrDefault("LUN", "0")), disk);
         }
+    }
+
+    /** tgtd reads a file's size once, and shows it rounded to MB. That is used if the file has grown since. */
+    private static long servedBytes(Path file, String shown) throws HostException {
+        long bytes = AllocatedFiles.bytes(file);
+        Matcher size = MEGABYTES.matcher(shown);
+        long served = size.lookingAt() ? Long.parseLong(size.group(1)) * 1_000_000 : bytes;
+        return served + 500_000 <= bytes ? served : bytes;
+    }
+
+    /** Whether a disk has another size in {@code other}. The servers must end the target's sessions to change that. */
+    boolean isResizedIn(ServedTarget other) {
+        return disks.entrySet().stream().anyMatch(entry -> {
+            Disk disk = entry.getValue();
+            Disk wanted = other.disks.getOrDefault(entry.getKey(), disk);
+            return wanted.serial().equals(disk.serial()) && wanted.bytes() != disk.bytes();
+        });
     }
 
     /** Who is logged in, as tgtd says it. */

@@ -22,7 +22,7 @@ public final class TargetChecks {
             String name = ResourceNames.of(target, lun);
             if (bytes < 0) {
                 faults.put(name, file + " is missing");
-            } else if (bytes != lun.bytes()) {
+            } else if (bytes < lun.bytes()) {
                 faults.put(name, file + " has " + bytes + " bytes, expected " + lun.bytes());
             } else if (!Files.isWritable(file)) {
                 faults.put(name, file + " is not writable");

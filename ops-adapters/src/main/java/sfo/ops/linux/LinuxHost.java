@@ -113,7 +113,10 @@ public final class LinuxHost implements Host, AutoCloseable {
                 ownMirror,
                 drbd,
                 new SharedDisk(settings.data().resolve("shared"), settings.mirrorAddress(), exec),
-                snapshots);
+                snapshots,
+                settings.data().resolve("growing"),
+                this::mountPoint,
+                exec);
         servers = new GroupServers(exec, settings.run());
         kernelNfs = new KernelNfsAdapter(exec, servers);
         kernelIscsi = new KernelIscsiAdapter(new LioModules(exec));

@@ -3,16 +3,24 @@ package sfo.ops.linux;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.DeviceGrowth;
+import sfo.ops.volume.Growth;
 import sfo.ops.volume.Mirror;
+import sfo.ops.volume.drbd.DrbdGrowth;
 import sfo.ops.volume.drbd.DrbdMirror;
+import sfo.ops.volume.fs.FileSystemGrowth;
+import sfo.ops.volume.qemu.QemuGrowth;
 import sfo.ops.volume.qemu.QemuMirror;
 import sfo.ops.volume.shared.SharedDisk;
+import sfo.ops.volume.shared.SharedDiskSize;
 import sfo.ops.volume.snapshot.SnapshotMirror;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
@@ -33,7 +41,26 @@ public final class VolumeBackEnds implements Mirror {
     private final SharedDisk shared;
     private final SnapshotMirror snapshots;
 
-    public VolumeBackEnds(QemuMirror own, DrbdMirror drbd, SharedDisk shared, SnapshotMirror snapshots) {
+    private final QemuGrowth ownGrowth;
+    private final VolumeGrowth growth;
+    private final Exec exec;
+
+    /** @param growing the directory that records unfinished growth */
+    public VolumeBackEnds(
+            QemuMirror own,
+            DrbdMirror drbd,
+            SharedDisk shared,
+            SnapshotMirror snapshots,
+            Path growing,
+            BiFunction<String, String, Path> mountPoints,
+            Exec exec) {
+        this.exec = exec;
+        this.ownGrowth = new QemuGrowth(own);
+        this.growth = new VolumeGrowth(
+                growing,
+                ownGrowth,
+                volume -> backEnd(volume).growth(),
+                new FileSystemGrowth(exec, this::disk, mountPoints));
         this.own = own;
         this.drbd = drbd;
         this.shared = shared;
@@ -41,24 +68,29 @@ public final class VolumeBackEnds implements Mirror {
     }
 
     /** A kind's back end, and where it presents a primary volume of a group. */
-    private record BackEnd(Mirror mirror, Function<String, Path> disk) {}
+    private record BackEnd(Mirror mirror, Function<String, Path> disk, DeviceGrowth growth) {}
 
     private BackEnd backEnd(Volume volume) {
         return volume.kind().accept(new VolumeKind.Visitor<>() {
             @Override
             public BackEnd builtIn(VolumeKind.BuiltIn kind) {
-                return new BackEnd(own, group -> own.disk(group, volume.name()));
+                return new BackEnd(own, group -> own.disk(group, volume.name()), ownGrowth);
             }
 
             @Override
             public BackEnd drbd(VolumeKind.Drbd kind) {
                 return new BackEnd(
-                        drbd, group -> drbd.disk(group, volume.name()).orElseGet(() -> own.disk(group, volume.name())));
+                        drbd,
+                        group -> drbd.disk(group, volume.name()).orElseGet(() -> own.disk(group, volume.name())),
+                        new DrbdGrowth(drbd, exec));
             }
 
             @Override
             public BackEnd sharedDisk(VolumeKind.SharedDisk kind) {
-                return new BackEnd(shared, group -> SharedDisk.device(volume));
+                return new BackEnd(
+                        shared,
+                        group -> SharedDisk.device(volume),
+                        (group, grown, call) -> SharedDiskSize.check(grown));
             }
 
             @Override
@@ -72,7 +104,9 @@ public final class VolumeBackEnds implements Mirror {
             }
 
             private BackEnd bySnapshots() {
-                return new BackEnd(snapshots, group -> snapshots.path(group, volume));
+                return new BackEnd(snapshots, group -> snapshots.path(group, volume), (group, grown, call) -> {
+                    throw new HostException("volume " + grown.name() + " has no size of its own");
+                });
             }
         });
     }
@@ -134,12 +168,18 @@ public final class VolumeBackEnds implements Mirror {
     }
 
     @Override
+    public Growth growth() {
+        return growth;
+    }
+
+    @Override
     public MirrorState state(String group, Volume volume, Call call) throws HostException {
         return of(volume).state(group, volume, call);
     }
 
     @Override
     public void create(String group, Volume volume, Call call) throws HostException {
+        growth.forget(group, volume);
         of(volume).create(group, volume, call);
     }
 
@@ -181,6 +221,7 @@ public final class VolumeBackEnds implements Mirror {
     @Override
     public void destroy(String group, Volume volume, Call call) throws HostException {
         of(volume).destroy(group, volume, call);
+        growth.forget(group, volume);
     }
 
     @Override
@@ -222,9 +263,11 @@ public final class VolumeBackEnds implements Mirror {
 
     @Override
     public List<Reason> findings(String group, Volume volume, Call call) throws HostException {
-        return Stream.concat(
-                        of(volume).findings(group, volume, call).stream(),
-                        snapshots.poolFindings(group, volume, call).stream())
+        return Stream.of(
+                        of(volume).findings(group, volume, call),
+                        snapshots.poolFindings(group, volume, call),
+                        growth.findings(group, volume))
+                .flatMap(List::stream)
                 .toList();
     }
 

@@ -25,6 +25,10 @@ public interface Mirror {
 
     Adapter<Resource.MirroredVolume> mirrored();
 
+    default Growth growth() {
+        return Growth.UNSIZED;
+    }
+
     /** What is true of it here, from the daemons and from what was recorded. Never fails for a broken mirror: it says so. */
     MirrorState state(String group, Volume volume, Call call) throws HostException;
 

@@ -15,7 +15,15 @@ public enum Feature {
     /** The agent accepts {@link ShareOptions#ADDED_AFTER_FIRST_RELEASE}. */
     RESTRICTING_SHARE_OPTIONS,
     /** The agent hands on a group that was handed to it, runs forwarded requests and stores the maintenance list. */
-    PLANNED_MOVES;
+    PLANNED_MOVES,
+    /** The agent enlarges the backing of a replica on request. */
+    VOLUME_GROWTH,
+    /** The agent mirrors a volume whose file system or pool it did not create. */
+    EXISTING_DATA,
+    /** The agent accepts a new address, gateway or NIC for a failover interface. */
+    INTERFACE_CHANGES,
+    /** The agent renews its certificate through the appliance that has the CA's key. */
+    CERTIFICATE_RENEWAL;
 
     /** The names of all features of this build. */
     public static List<String> supported() {

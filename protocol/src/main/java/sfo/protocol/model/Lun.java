@@ -12,6 +12,10 @@ public record Lun(int number, String volume, String path, long bytes, String ser
     private static final int BLOCK = 512;
     private static final long LEAST = 16L << 20;
 
+    public Lun withBytes(long size) {
+        return new Lun(number, volume, path, size, serial);
+    }
+
     public Lun {
         if (number < 1 || number > 255) {
             throw new Invalid("LUN", number, "1 to 255");

@@ -131,6 +131,11 @@ public enum ReasonCode {
             "A backing is missing, too small, in use or not empty",
             "Choose another disk, or erase it with `--wipe`",
             Weight.BLOCKS),
+    GROWTH_UNFINISHED(
+            Area.STORAGE,
+            "A volume has a new size, but its file system has not grown yet",
+            "Fix the cause that is shown; the agent retries by itself",
+            Weight.WARNS),
     BY_SNAPSHOTS(
             Area.STORAGE,
             "The replica ends at the last snapshot. This is expected and does not fail `sfo check`",

@@ -109,6 +109,10 @@ public record Volume(
         return new Volume(name, bytes, fileSystem, mode, onLinkLoss, port, Map.copyOf(other));
     }
 
+    public Volume withBytes(long size) {
+        return new Volume(name, size, fileSystem, mode, onLinkLoss, port, backing);
+    }
+
     /** The DRBD resource that it is, the same on each member: then DRBD mirrors it; otherwise we do. */
     public Optional<String> drbd() {
         return kind() instanceof VolumeKind.Drbd kind ? Optional.of(kind.resource()) : Optional.empty();

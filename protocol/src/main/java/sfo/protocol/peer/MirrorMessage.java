@@ -49,7 +49,11 @@ public sealed interface MirrorMessage extends PeerMessage {
             /** Erase the signatures of existing data. */
             WIPE,
             /** Remove the replica if it has never held data. */
-            DISCARD
+            DISCARD,
+            /** Verify that the backing can hold the volume's size. */
+            CHECK_GROWTH,
+            /** Enlarge the backing to the volume's size. */
+            GROW
         }
     }
 
@@ -62,6 +66,19 @@ public sealed interface MirrorMessage extends PeerMessage {
 
     /** @param sums fewer where the volume ends; none if it could not be read */
     record Sums(String from, String group, String id, List<Long> sums, Optional<String> refused)
+            implements MirrorMessage {}
+
+    /**
+     * Asks an up-to-date replica to adopt the volume's new size. {@link ReplicaResized} is the answer.
+     *
+     * @param link the link that the primary has just ended, with its writes paused; empty only asks whether the receiver
+     *     has stored the new size
+     */
+    record ResizeReplica(String from, String group, String id, Volume volume, Claim claim, Optional<String> link)
+            implements MirrorMessage {}
+
+    /** @param target the replica's new export, if a link was named */
+    record ReplicaResized(String from, String group, String id, Optional<Target> target, Optional<String> refused)
             implements MirrorMessage {}
 
     record DestroyReplica(String from, String group, Volume volume) implements MirrorMessage {}

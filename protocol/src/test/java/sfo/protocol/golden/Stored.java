@@ -215,6 +215,9 @@ public final class Stored {
                 new MirrorMessage.ReplicaCreated("b", "files", "tank", Optional.of("no space")),
                 new MirrorMessage.DestroyReplica("a", "files", VOLUME),
                 new MirrorMessage.PrepareReplica("a", "files", VOLUME, MirrorMessage.PrepareReplica.Action.CHECK),
+                new MirrorMessage.ResizeReplica("a", "files", "g1", VOLUME, CLAIM, Optional.of("5f1c")),
+                new MirrorMessage.ReplicaResized(
+                        "b", "files", "g1", Optional.of(new Target("tank", "10.78.0.12", 7810, "e")), Optional.empty()),
                 new MirrorMessage.AskSums("a", "files", VOLUME, "q1", 32, 16),
                 new MirrorMessage.Sums("b", "files", "q1", List.of(907_060_870L, 0L), Optional.empty()),
                 new SurveyMessage.AskSurvey("a", "s1", false),

@@ -7,6 +7,7 @@ import sfo.agent.operations.ApplianceOperations;
 import sfo.agent.operations.BackupOperations;
 import sfo.agent.operations.FailoverOperations;
 import sfo.agent.operations.GroupOperations;
+import sfo.agent.operations.GrowthOperations;
 import sfo.agent.operations.MoveOperations;
 import sfo.agent.operations.Operations;
 import sfo.agent.operations.PackageOperations;
@@ -25,6 +26,7 @@ public record LocalOperations(
         FailoverOperations failovers,
         MoveOperations moves,
         VolumeOperations volumes,
+        GrowthOperations growth,
         PackageOperations packages,
         PeerOperations peers,
         TokenOperations tokens,
@@ -46,6 +48,7 @@ public record LocalOperations(
                 new LocalFailovers(agent, part, access, health, discovery),
                 new LocalMoves(agent, access),
                 volumes,
+                new LocalGrowth(part, access, volumes.replicas),
                 LocalPackages.of(agent.settings(), appliance),
                 new LocalPeers(access.self(), agent.settings().peers(), agent.helloClient()),
                 new LocalTokens(join),

@@ -107,8 +107,8 @@ final class Replicas {
         return prepare(group, members, volumes, Action.DISCARD);
     }
 
-    private CompletionStage<List<String>> prepare(
-            String group, List<String> members, List<Volume> volumes, Action action) {
+    /** Returns the errors of the members that refuse. */
+    CompletionStage<List<String>> prepare(String group, List<String> members, List<Volume> volumes, Action action) {
         return askAll(
                 members, volumes, volume -> new MirrorMessage.PrepareReplica(access.self(), group, volume, action));
     }

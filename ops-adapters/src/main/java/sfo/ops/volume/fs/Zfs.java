@@ -206,6 +206,12 @@ public final class Zfs {
         return node;
     }
 
+    /** Lets an imported pool use all of its only disk. */
+    void expand(String pool, Path disk, Call call) throws HostException {
+        Path known = Files.isRegularFile(disk) ? disk : deviceFolder(pool).resolve("disk");
+        need(call, "zpool", "online", "-e", pool, known.toString());
+    }
+
     private static Path deviceFolder(String pool) {
         return Path.of("/dev/sfo-" + pool);
     }

@@ -130,7 +130,7 @@ public final class NbdDevices {
             client.patience(call.left());
             Export offered = hello(client, export);
             client.patience(Duration.ZERO);
-            if (!goesOn(socket, client, call)) {
+            if (!goesOn(socket, client, offered, call)) {
                 Attributes told = to(socket, client)
                         .number(SIZE_BYTES, offered.bytes())
                         .number(BLOCK_SIZE_BYTES, BLOCK)
@@ -149,13 +149,16 @@ public final class NbdDevices {
                 .nested(SOCKETS, new Attributes().nested(ITEM, new Attributes().number(ITEM, client.fd)));
     }
 
-    private boolean goesOn(Path socket, KernelSocket client, Call call) throws IOException, HostException {
+    private boolean goesOn(Path socket, KernelSocket client, Export offered, Call call)
+            throws IOException, HostException {
         Optional<Path> device = of(socket);
         if (device.isEmpty()) {
             return false;
         }
         try {
-            ask(RECONFIGURE, to(socket, client).number(INDEX, number(device.get())));
+            ask(
+                    RECONFIGURE,
+                    to(socket, client).number(INDEX, number(device.get())).number(SIZE_BYTES, offered.bytes()));
             return true;
         } catch (GenericNetlink.Refused givenUp) { // for an unmount that did not end, say
             disconnect(socket, call);

@@ -83,9 +83,23 @@ final class CoreDaemon {
         raw.put("node-name", NODE);
         raw.put("file", over);
         raw.put("discard", "unmap");
-        // Backings may be larger than the volume, and differ. QEMU requires whole sectors.
-        raw.put("size", (bytes + 511) / 512 * 512);
+        // Backings may be larger than the volume, and differ.
+        raw.put("size", inWholeSectors(bytes));
         return raw;
+    }
+
+    /** Rounded up, as QEMU requires. */
+    static long inWholeSectors(long bytes) {
+        return (bytes + 511) / 512 * 512;
+    }
+
+    /** The size of the volume that the running daemon has open. */
+    long bytes(Call call) throws HostException {
+        return nodes(call).stream()
+                .filter(node -> node.path("node-name").asText().equals(NODE))
+                .mapToLong(node -> node.path("image").path("virtual-size").asLong())
+                .findFirst()
+                .orElseThrow(() -> new HostException("the core daemon has no volume open"));
     }
 
     /** Takes writes from a primary, over TCP with TLS; each is on disk before it is acknowledged if {@code durable}. */
@@ -291,7 +305,7 @@ final class CoreDaemon {
     }
 
     private void layOver(String node, Backing backing, Call call) throws HostException {
-        Map<String, Object> volume = volume(node, backing.volume().bytes());
+        Map<String, Object> volume = volume(node, bytes(call));
         daemon.execute(call, "blockdev-reopen", Map.of("options", List.of(volume)));
     }
 

@@ -2,10 +2,13 @@ package sfo.ops.volume.qemu;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -62,6 +65,30 @@ final class FrontEnd {
     /** Whether requests are passed on. */
     boolean running() throws HostException {
         return daemon.running() || devices.isConnected(socket());
+    }
+
+    /** Whether the host has the volume as a device or file, even if its requests are waiting for the core daemon. */
+    boolean isPresent() {
+        return daemon.running() || devices.of(socket()).isPresent();
+    }
+
+    /** Adopts the size of a core daemon that was restarted. The kernel's client did that when it reconnected. */
+    void resize(long bytes, Call call) throws HostException {
+        if (!daemon.running()) {
+            return;
+        }
+        try {
+            try (InputStream volume = Files.newInputStream(file())) {
+                volume.readNBytes(1); // QEMU reconnects, and learns the new size, only for a request.
+            }
+            daemon.execute(call, "block_resize", Map.of("node-name", "volume", "size", bytes));
+            while (Files.size(file()) < bytes) { // FUSE caches the size for a second.
+                call.check("waiting for " + file() + " to grow");
+                LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot read " + file() + ": " + e.getMessage(), e);
+        }
     }
 
     /** The core daemon takes requests already. */

@@ -58,6 +58,17 @@ final class Primary {
             refuseAnotherStall(mirror, side, target, call);
         }
         side.stalls.reset();
+        if (side.core.bytes(call) < volume.bytes()) {
+            // The link broke before the volume had grown. The restart loses the bitmaps, so the copies are compared.
+            side.stopResync(call);
+            side.jobs.endJobs(call);
+            side.save(record.of(volume));
+            side.frozen.during(call, () -> {
+                side.core.stopExport(call);
+                new PrimaryAdapter(mirror).serve(side, volume, call);
+                return volume;
+            });
+        }
         begin(mirror, side, record.of(volume).under(claim), target, equal, other, call);
     }
 

@@ -21,6 +21,7 @@ import sfo.protocol.json.Json;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.PrimaryVolume;
 
@@ -114,27 +115,32 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
                 side.front.forget(call);
             }
             boolean equalToReplica = side.cleanShutdown.consume(record) && !side.coreDaemon.running();
-            side.save(record.role() == Role.PRIMARY ? again(side, record, resource) : promoted(side, record, resource));
+            // A volume that is in use keeps its size until QemuGrowth changes it.
+            boolean inUse = record.role() == Role.PRIMARY && side.coreDaemon.running();
+            Volume volume =
+                    inUse ? resource.volume().withBytes(record.volume().bytes()) : side.neverShrunk(resource.volume());
+            side.save((record.role() == Role.PRIMARY ? again(side, record, resource) : promoted(side, record, resource))
+                    .of(volume));
             if (equalToReplica) {
-                mirror.startCore(side, resource.volume(), call);
+                mirror.startCore(side, volume, call);
                 side.core.addBitmap(QemuVolume.bitmap(record.session()), call);
             }
-            serve(side, resource, call);
+            serve(side, volume, call);
         });
     }
 
     private static MirrorRecord promoted(QemuVolume side, MirrorRecord record, PrimaryVolume resource) {
         Sync was = record.sync() == Sync.REPLICATING ? Sync.LOST : record.sync();
         Instant since = record.sync() == Sync.REPLICATING ? side.lastAlive(record) : record.since();
-        return record.of(resource.volume())
-                .after(Optional.of(new MirrorRecord.Prior(record.role(), record.claim(), was, since, record.boot())))
+        return record.after(
+                        Optional.of(new MirrorRecord.Prior(record.role(), record.claim(), was, since, record.boot())))
                 .under(resource.claim())
                 .linked("", "", Optional.empty())
                 .as(Role.PRIMARY, Sync.SOLO, was == Sync.LOST ? since : RecordStamps.now());
     }
 
     private static MirrorRecord again(QemuVolume side, MirrorRecord record, PrimaryVolume resource) {
-        MirrorRecord next = record.of(resource.volume()).under(resource.claim());
+        MirrorRecord next = record.under(resource.claim());
         if (!side.coreDaemon.running() && record.sync() != Sync.SOLO) {
             boolean synced = record.sync() != Sync.SYNCING;
             if (synced) {
@@ -145,8 +151,8 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
         return next;
     }
 
-    private void serve(QemuVolume side, PrimaryVolume resource, Call call) throws HostException {
-        mirror.startCore(side, resource.volume(), call);
+    void serve(QemuVolume side, Volume volume, Call call) throws HostException {
+        mirror.startCore(side, volume, call);
         if (!side.core.servesFront(call)) {
             side.core.stopExport(call); // one that an agent had begun, and was killed
             try {
@@ -156,7 +162,7 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
             }
             side.core.exportUnix(side.front.socket(), call);
         }
-        side.front.start(resource.volume(), call);
+        side.front.start(volume, call);
     }
 
     @Override

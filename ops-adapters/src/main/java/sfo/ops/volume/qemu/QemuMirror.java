@@ -283,7 +283,10 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     @Override
     public Target openTarget(String group, Volume volume, Claim claim, boolean equal, Call call) throws HostException {
         Target[] made = new Target[1];
-        with(group, volume.name(), side -> made[0] = Secondary.open(this, side, volume, claim, equal, call));
+        with(
+                group,
+                volume.name(),
+                side -> made[0] = Secondary.open(this, side, side.neverShrunk(volume), claim, equal, call));
         return made[0];
     }
 
@@ -310,7 +313,10 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     public void connect(
             String group, Volume volume, Claim claim, Target target, boolean equal, OtherSide other, Call call)
             throws HostException {
-        with(group, volume.name(), side -> Primary.connect(this, side, volume, claim, target, equal, other, call));
+        with(
+                group,
+                volume.name(),
+                side -> Primary.connect(this, side, side.neverShrunk(volume), claim, target, equal, other, call));
     }
 
     @Override
@@ -369,14 +375,18 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         return sides.instant();
     }
 
-    /** Starts the core daemon, if it does not run. */
+    /** Starts the core daemon. One that runs is restarted only if the volume has grown and is not in use. */
     void startCore(QemuVolume side, Volume volume, Call call) throws HostException {
         if (side.folder().resolve("front.qmp").toString().length() > LONGEST_SOCKET) {
             throw new HostException(
                     "the path of " + side.folder() + " is too long to contain a Unix socket; expected at most "
                             + (LONGEST_SOCKET - 10) + " characters: choose a shorter run directory");
         }
-        side.coreDaemon.start(CoreDaemon.arguments(backing(side.group, volume)), call);
+        Volume sized = side.neverShrunk(volume);
+        if (side.coreDaemon.running() && side.core.bytes(call) < sized.bytes() && !side.core.servesFront(call)) {
+            side.coreDaemon.end(call);
+        }
+        side.coreDaemon.start(CoreDaemon.arguments(backing(side.group, sized)), call);
     }
 
     String address() {

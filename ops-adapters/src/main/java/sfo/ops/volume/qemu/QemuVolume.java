@@ -132,6 +132,11 @@ final class QemuVolume {
         return file.need();
     }
 
+    /** A definition from before the volume grew must not cut off the end of its file system. */
+    Volume neverShrunk(Volume volume) throws HostException {
+        return volume.withBytes(Math.max(volume.bytes(), needRecord().volume().bytes()));
+    }
+
     /** Durable when this returns; only then may what it says be brought about. */
     void save(MirrorRecord next) throws HostException {
         MirrorRecord last = record().orElse(null);

@@ -49,7 +49,7 @@ final class Secondary {
             String export = export(side, claim, before.session(), before.base());
             return new Target(volume.name(), mirror.address(), volume.port(), export);
         }
-        if (!equal && offers(side, before, claim, call)) {
+        if (!equal && before.volume().bytes() == volume.bytes() && offers(side, before, claim, call)) {
             // asked again while its primary is on the way: an export that is closed under it may hang the daemon
             return before.target().orElseThrow();
         }

@@ -1,0 +1,217 @@
+package sfo.agent.group;
+
+import akka.actor.typed.Behavior;
+import akka.actor.typed.javadsl.AbstractBehavior;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.javadsl.Receive;
+import akka.actor.typed.javadsl.TimerScheduler;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.volume.Growth;
+import sfo.protocol.model.Target;
+import sfo.protocol.model.Volume;
+import sfo.protocol.peer.MirrorMessage;
+
+/**
+ * Finishes the growth of volumes whose new size is committed, and retries until that succeeds. It acts whenever this
+ * appliance is active, so growth resumes after a restart or a failover. On a standby, it answers the primary's requests.
+ */
+final class GrowthFinisher extends AbstractBehavior<GrowthFinisher.Command> {
+    private static final Duration RETRY = Duration.ofSeconds(2);
+    /** Growing a file system of many terabytes takes minutes. */
+    private static final Duration LIMIT = Duration.ofHours(1);
+    /** Longer than a replica accepts a request and then waits for its primary, so a late request cannot mislead it. */
+    private static final Duration ANSWER = Duration.ofSeconds(16);
+
+    sealed interface Command {}
+
+    record GroupChanged(Mirrors.Standing standing) implements Command {}
+
+    record PeerSays(MirrorMessage message) implements Command {}
+
+    private record Retry(String group) implements Command {}
+
+    private record Ended(Mirrors.Standing standing, String error) implements Command {}
+
+    private final GroupEnvironment around;
+    private final TimerScheduler<Command> timers;
+    private final Map<String, Mirrors.Standing> groups = new HashMap<>();
+    private final Set<String> running = new HashSet<>();
+    private final Map<String, String> errors = new HashMap<>();
+    private final Map<String, CompletableFuture<MirrorMessage.ReplicaResized>> asked = new ConcurrentHashMap<>();
+
+    static Behavior<Command> create(GroupEnvironment around) {
+        return Behaviors.setup(context -> Behaviors.withTimers(timers -> new GrowthFinisher(context, timers, around)));
+    }
+
+    private GrowthFinisher(ActorContext<Command> context, TimerScheduler<Command> timers, GroupEnvironment around) {
+        super(context);
+        context.setLoggerName(GrowthFinisher.class);
+        this.around = around;
+        this.timers = timers;
+    }
+
+    @Override
+    public Receive<Command> createReceive() {
+        return newReceiveBuilder()
+                .onMessage(GroupChanged.class, c -> changed(c.standing()))
+                .onMessage(Retry.class, c -> start(c.group()))
+                .onMessage(Ended.class, this::ended)
+                .onMessage(PeerSays.class, c -> peerSays(c.message()))
+                .build();
+    }
+
+    private Behavior<Command> changed(Mirrors.Standing standing) {
+        String group = standing.group().name();
+        if (standing.gone()) {
+            groups.remove(group);
+            return this;
+        }
+        groups.put(group, standing);
+        return start(group);
+    }
+
+    private Behavior<Command> start(String group) {
+        Mirrors.Standing standing = groups.get(group);
+        if (standing != null && standing.holds() && running.add(group)) {
+            getContext()
+                    .pipeToSelf(
+                            around.runner().waiting(() -> finishAll(standing)),
+                            (error, e) -> new Ended(standing, e == null ? error : Failures.why(e)));
+        }
+        return this;
+    }
+
+    /** Returns the errors. One volume's failure does not hold up the others. */
+    private String finishAll(Mirrors.Standing standing) {
+        String group = standing.group().name();
+        List<String> failed = new ArrayList<>();
+        for (Volume volume : standing.group().volumes()) {
+            try {
+                if (growth().isPending(group, volume)) {
+                    growth().finish(group, volume, new PeerReplica(standing, volume), Call.within(LIMIT));
+                }
+            } catch (HostException e) {
+                failed.add("volume " + volume.name() + ": " + e.getMessage());
+            }
+        }
+        return String.join("; ", failed);
+    }
+
+    private Behavior<Command> ended(Ended c) {
+        String group = c.standing().group().name();
+        running.remove(group);
+        if (!c.error().equals(errors.put(group, c.error())) && !c.error().isEmpty()) {
+            getContext().getLog().warn("Growth in group {} is unfinished and will be retried: {}", group, c.error());
+        }
+        if (!c.error().isEmpty()) {
+            timers.startSingleTimer(new Retry(group), RETRY);
+        }
+        return c.standing().equals(groups.get(group)) ? this : start(group);
+    }
+
+    private Behavior<Command> peerSays(MirrorMessage message) {
+        if (message instanceof MirrorMessage.ReplicaResized m) {
+            Optional.ofNullable(asked.get(m.id())).ifPresent(answer -> answer.complete(m));
+        } else if (message instanceof MirrorMessage.ResizeReplica m) {
+            Mirrors.Standing standing = groups.get(m.group());
+            boolean stored = standing != null
+                    && !standing.holds()
+                    && standing.claim().equals(m.claim())
+                    && standing.group().volumes().contains(m.volume());
+            var unused = around.runner()
+                    .blocking(() -> resize(m, stored))
+                    .whenComplete((target, e) -> around.peers()
+                            .tell(
+                                    m.from(),
+                                    new MirrorMessage.ReplicaResized(
+                                            around.self(),
+                                            m.group(),
+                                            m.id(),
+                                            e == null ? target : Optional.empty(),
+                                            Optional.ofNullable(e).map(Failures::why))));
+        }
+        return this;
+    }
+
+    private Optional<Target> resize(MirrorMessage.ResizeReplica m, boolean stored) throws HostException {
+        if (!stored) {
+            throw new HostException("it has not stored the new size yet");
+        }
+        return m.link().isEmpty()
+                ? Optional.empty()
+                : Optional.of(growth().reopen(
+                                m.group(), m.volume(), m.claim(), m.link().get(), Call.within(ANSWER)));
+    }
+
+    private Growth growth() {
+        return around.host().mirror().growth();
+    }
+
+    /** Used on a thread for blocking work. */
+    private final class PeerReplica implements Growth.Replica {
+        private final Mirrors.Standing standing;
+        private final Volume volume;
+
+        PeerReplica(Mirrors.Standing standing, Volume volume) {
+            this.standing = standing;
+            this.volume = volume;
+        }
+
+        @Override
+        public void confirm() throws HostException {
+            ask(Optional.empty());
+        }
+
+        @Override
+        public Target reopen(String link) throws HostException {
+            return ask(Optional.of(link)).orElseThrow(() -> new HostException("the replica named no export"));
+        }
+
+        private Optional<Target> ask(Optional<String> link) throws HostException {
+            String peer = standing.group().members().stream()
+                    .filter(member ->
+                            !member.equals(around.self()) && volume.backing().containsKey(member))
+                    .findFirst()
+                    .orElseThrow(() -> new HostException("no other member has a replica"));
+            String id = UUID.randomUUID().toString();
+            CompletableFuture<MirrorMessage.ReplicaResized> answer = new CompletableFuture<>();
+            asked.put(id, answer);
+            try {
+                around.peers()
+                        .tell(
+                                peer,
+                                new MirrorMessage.ResizeReplica(
+                                        around.self(), standing.group().name(), id, volume, standing.claim(), link));
+                MirrorMessage.ReplicaResized resized = answer.get(ANSWER.toMillis(), TimeUnit.MILLISECONDS);
+                if (resized.refused().isPresent()) {
+                    throw new HostException(
+                            peer + " refused: " + resized.refused().get());
+                }
+                return resized.target();
+            } catch (TimeoutException | ExecutionException e) {
+                throw new HostException(peer + " is not responding", e);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new HostException("the agent is stopping", e);
+            } finally {
+                asked.remove(id);
+            }
+        }
+    }
+}

@@ -1,0 +1,157 @@
+package sfo.agent.rules.definition;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.Feature;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.IscsiTarget;
+import sfo.protocol.model.Lun;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Volume;
+import sfo.protocol.model.VolumeKind;
+
+/** Decides whether a volume or LUN may grow. An invalid size throws {@link Invalid}. */
+public final class GrowthRules {
+    private static final long MIB = 1 << 20;
+    /** A device is zeroed in parts of this size, which a hard disk writes within a request's time limit. */
+    private static final long PART = 256 * MIB;
+
+    private GrowthRules() {}
+
+    /** The volume with the new size, which may be its current one. */
+    public static Volume grown(GroupDefinition group, String name, long bytes) {
+        Volume volume = group.volume(name).orElseThrow(() -> DefinitionRules.noVolume(group, name));
+        if (volume.bySnapshots()) {
+            throw new Invalid(
+                    "volume",
+                    name,
+                    "a volume with a size of its own; this one uses the free space of its pool,"
+                            + " so enlarge the pool on every member instead");
+        }
+        needLarger("volume " + name, volume.bytes(), bytes);
+        return volume.withBytes(bytes);
+    }
+
+    public static GroupDefinition withVolumeSize(GroupDefinition group, String name, long bytes) {
+        Volume grown = grown(group, name, bytes);
+        return group.withVolumes(group.volumes().stream()
+                .map(volume -> volume.name().equals(name) ? grown : volume)
+                .toList());
+    }
+
+    public static Lun lun(GroupDefinition group, String target, int number) {
+        List<Lun> luns = TargetRules.need(group, target).luns();
+        return luns.stream()
+                .filter(lun -> lun.number() == number)
+                .findFirst()
+                .orElseThrow(() -> new Invalid(
+                        "LUN",
+                        number,
+                        "one of "
+                                + luns.stream()
+                                        .map(lun -> String.valueOf(lun.number()))
+                                        .collect(Collectors.joining(", "))));
+    }
+
+    public static GroupDefinition withLunSize(GroupDefinition group, String name, int number, long bytes) {
+        IscsiTarget target = TargetRules.need(group, name);
+        long current = lun(group, name, number).bytes();
+        needLarger("LUN " + number, current, bytes);
+        if (bytes != current && bytes < current + MIB) {
+            throw new Invalid("size", bytes, "at least 1 MiB more than the current " + current + " bytes");
+        }
+        List<Lun> luns = target.luns().stream()
+                .map(lun -> lun.number() == number ? lun.withBytes(bytes) : lun)
+                .toList();
+        return TargetRules.with(
+                group,
+                target,
+                new IscsiTarget(
+                        target.name(),
+                        target.iqn(),
+                        target.id(),
+                        luns,
+                        target.initiators(),
+                        target.clients(),
+                        target.chapUser()));
+    }
+
+    private static void needLarger(String what, long current, long bytes) {
+        if (bytes < current) {
+            throw new Invalid(
+                    "size", shown(bytes), "more than the current " + shown(current) + ": " + what + " cannot shrink");
+        }
+        if (bytes != current && bytes % MIB != 0) {
+            throw new Invalid("size", bytes, "a multiple of 1 MiB, such as " + shown((bytes / MIB + 1) * MIB));
+        }
+    }
+
+    /** As {@code --size} accepts it, without rounding. */
+    public static String shown(long bytes) {
+        int unit = Math.min(4, Long.numberOfTrailingZeros(bytes) / 10);
+        return (bytes >> (10 * unit)) + List.of("", "K", "M", "G", "T").get(unit);
+    }
+
+    /** The size to prepare after {@code prepared}. Files are sparse and grow in one step. */
+    public static long nextSize(Volume grown, long prepared) {
+        boolean mayBeDevice = grown.kind() instanceof VolumeKind.BuiltIn
+                && grown.backing().values().stream().anyMatch(path -> path.startsWith("/dev/"));
+        return mayBeDevice ? Math.min(grown.bytes(), (prepared / PART + 1) * PART) : grown.bytes();
+    }
+
+    /**
+     * Why the volume cannot grow now.
+     *
+     * @param mirrors the states on the active appliance
+     */
+    public static List<Reason> obstacles(
+            GroupDefinition group, Volume volume, List<MirrorState> mirrors, List<Views.SurveyView> surveys) {
+        List<Reason> reasons = new ArrayList<>(members(group, surveys));
+        boolean replicating = mirrors.stream()
+                .anyMatch(
+                        state -> state.volume().equals(volume.name()) && state.sync() == MirrorState.Sync.REPLICATING);
+        if (volume.kind().hasReplica() && !replicating) {
+            reasons.add(new Reason(
+                    "MIRROR-UNFIT",
+                    Reason.Weight.BLOCKS,
+                    "the replica of volume " + volume.name() + " is not up to date",
+                    "wait for it, or find the cause with: sfo cdp show " + group.name()));
+        }
+        return reasons;
+    }
+
+    /** Every member must be known to handle a size that changes, because any of them may have to take over. */
+    public static List<Reason> members(GroupDefinition group, List<Views.SurveyView> surveys) {
+        List<Reason> reasons = new ArrayList<>();
+        for (String member : group.members()) {
+            Optional<Views.SurveyView> survey =
+                    surveys.stream().filter(s -> s.appliance().equals(member)).findFirst();
+            if (survey.isEmpty()) {
+                reasons.add(new Reason(
+                        "MEMBER-SILENT",
+                        Reason.Weight.BLOCKS,
+                        member + " is not responding",
+                        "start the agent on " + member));
+            } else if (!survey.get().supports(Feature.VOLUME_GROWTH)) {
+                reasons.add(new Reason(
+                        "UPGRADE-NEEDED",
+                        Reason.Weight.BLOCKS,
+                        "the agent on " + member + " is an older release, which cannot grow volumes or LUNs",
+                        "upgrade the agent on " + member));
+            }
+        }
+        return reasons;
+    }
+
+    /** What the operator must know beforehand. */
+    public static String impact(Volume volume) {
+        return volume.kind() instanceof VolumeKind.BuiltIn
+                ? "Reads and writes pause briefly while the mirror restarts; clients stay connected."
+                : "Clients are not interrupted.";
+    }
+}
