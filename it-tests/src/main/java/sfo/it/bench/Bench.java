@@ -84,6 +84,11 @@ public final class Bench implements Callable<Integer> {
                     "instead, and always in namespaces: how soon a client is back with its old connection reset, and without")
     private boolean tickle;
 
+    @Option(
+            names = "--moves",
+            description = "instead, and always in namespaces: a client's pause in a move and in an undo")
+    private boolean moves;
+
     private final Map<String, Figure> figures = new LinkedHashMap<>();
 
     private Bench() {}
@@ -113,6 +118,8 @@ public final class Bench implements Callable<Integer> {
             try (Disks lab = new Disks()) {
                 lab.measure(runs).forEach(figure -> figures.put(figure.name(), figure));
             }
+        } else if (moves) {
+            moves();
         } else if (tickle) {
             tickles();
         } else if (shares.isEmpty()) {
@@ -183,6 +190,25 @@ public final class Bench implements Callable<Integer> {
             }
         }
         compare(with, without);
+    }
+
+    /** The first round is not counted: it loads the code of both directions. */
+    private void moves() throws IOException, InterruptedException {
+        try (ManyShares lab = new ManyShares(2, 0)) {
+            for (int run = 0; run <= runs; run++) {
+                double move = lab.pause("a", "b", "move " + Lab.GROUP);
+                double undo = lab.pause("b", "a", "undo " + Lab.GROUP);
+                if (run > 0) {
+                    add("move: longest pause", "ms", move, 0);
+                    add("undo: longest pause", "ms", undo, 0);
+                }
+            }
+            List<String> lost = lab.lost();
+            if (!lost.isEmpty()) {
+                throw new IOException("writes lost: " + lost);
+            }
+        }
+        compare("move: longest pause", "undo: longest pause");
     }
 
     private void compare(String ours, String theirs) {

@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import sfo.agent.lab.IoLog;
 import sfo.agent.lab.Lab;
 import sfo.agent.lab.NamespaceLab;
 import sfo.agent.lab.Sfo;
@@ -134,6 +135,20 @@ public final class ManyShares implements AutoCloseable {
             good.add(client.log().firstAfter(begin).orElseThrow() - begin);
         }
         return new Failover(millis(command), millis(good.get(0)), millis(good.get(1)), pings.outage(begin));
+    }
+
+    /** Runs a command that hands the group over, and returns a client's longest pause in milliseconds. */
+    double pause(String active, String standby, String command) throws IOException, InterruptedException {
+        sfo.awaitMirrors(active, standby, LIMIT);
+        sfo.awaitDone(active, LIMIT, (command + " --dry-run").split(" "));
+        long begin = System.nanoTime();
+        sfo.must(active, command.split(" "));
+        IoLog log = clients.get(0).log();
+        if (!log.awaitAfter(System.nanoTime(), LIMIT)) {
+            throw new IOException("no successful I/O after sfo " + command + ": "
+                    + log.lastError().orElse("it is still pending"));
+        }
+        return millis(log.longestGap(begin).toNanos());
     }
 
     private static double millis(long nanos) {
