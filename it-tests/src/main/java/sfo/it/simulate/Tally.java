@@ -28,7 +28,7 @@ final class Tally {
 
     @Override
     public String toString() {
-        return "%d schedules, %d events; %d were for a while on an operator's word, %d ended waiting for one"
+        return "%d schedules, %d events; %d had an operator override, %d ended waiting for an operator"
                 .formatted(schedules.sum(), events.sum(), excused.sum(), unsettled.sum());
     }
 }
