@@ -60,6 +60,7 @@ class StartIT {
     }
 
     @Test
+    @LongTest
     void aSecondAgentInOneFolderIsRefusedAndTheFirstOneGoesOn() {
         try (Site site = new Site(folder, "a", "b")) {
             AgentProcess first = site.start("a");
@@ -73,6 +74,7 @@ class StartIT {
     }
 
     @Test
+    @LongTest
     void aJournalThatAnotherProcessUsesStopsTheStartAndIsLeftAlone() throws IOException {
         try (Site site = new Site(folder, "a", "b")) {
             AgentProcess first = site.start("a");
@@ -105,6 +107,7 @@ class StartIT {
     }
 
     @Test
+    @LongTest
     void anotherAppliancesJournalStopsTheStart() throws IOException {
         try (Site site = new Site(folder, "a", "b")) {
             AgentProcess first = site.start("a");
@@ -118,6 +121,7 @@ class StartIT {
     }
 
     @Test
+    @LongTest
     void aKeyThatDoesNotFitStopsTheStart() throws IOException {
         try (Site site = new Site(folder, "a", "b")) {
             Files.delete(folder.resolve("keys/a.key"));

@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Test;
 import sfo.testing.LongTest;
 
 /** One broken share or LUN does not keep the rest of its group offline. */
+@LongTest
 class BrokenResourcesIT extends AdminScenario {
     @Test
     void brokenSharesAndLunsStayOfflineUntilRepaired() throws Exception {

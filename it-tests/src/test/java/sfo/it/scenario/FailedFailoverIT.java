@@ -118,6 +118,7 @@ class FailedFailoverIT extends PairStories {
     }
 
     @Test
+    @LongTest
     void theOneItWasRolledBackFromServesAgainWhenItReturns() {
         pair.write("records", "acknowledged");
         pair.cutPower(pair.a);

@@ -17,9 +17,11 @@ import sfo.it.harness.Labs;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
 import sfo.testing.HostTest;
+import sfo.testing.LongTest;
 
 /** What all other stories in namespaces stand on. */
 @HostTest
+@LongTest
 class NamespaceLabIT {
     private final Exec exec = new Exec();
     private NamespaceLab lab;

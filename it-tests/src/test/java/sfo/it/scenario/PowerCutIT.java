@@ -208,6 +208,7 @@ class PowerCutIT {
     }
 
     @Test
+    @LongTest
     void aServerThatDiesIsStartedAgain() throws Exception {
         List<Workload> atWork = clients("records");
         awaitMore(atWork, 20);
@@ -286,6 +287,7 @@ class PowerCutIT {
 
     @Test
     @Tag("I7")
+    @LongTest
     void whenBothHadNoPowerTheHolderServesAgainByItselfAndNothingIsLost() throws Exception {
         List<Workload> atWork = clients("records");
         awaitMore(atWork, 100);

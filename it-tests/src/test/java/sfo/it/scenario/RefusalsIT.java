@@ -74,6 +74,7 @@ class RefusalsIT extends PairStories {
     }
 
     @Test
+    @LongTest
     void whileItsOwnCableIsOutSoThatSilenceProvesNothing() throws IOException {
         pair.cutPower(pair.a);
         pair.world.cutLink("b", "switch");
@@ -91,6 +92,7 @@ class RefusalsIT extends PairStories {
 
     @Test
     @Tag("I8")
+    @LongTest
     void withoutAGoodBackup() throws IOException {
         pair.cutPower(pair.a);
         List<Path> backups;
@@ -110,6 +112,7 @@ class RefusalsIT extends PairStories {
 
     @Test
     @Tag("I4")
+    @LongTest
     void whereTheReplicaIsOnlyHalfCopied() {
         pair.cutLink();
         pair.write("ours", "while alone");
@@ -233,6 +236,7 @@ class RefusalsIT extends PairStories {
     }
 
     @Test
+    @LongTest
     void whileAnotherOperationIsUnderWay() throws Exception {
         pair.cutPower(pair.a);
         pair.fault(pair.b, "group-host", "hang-ms 6000");

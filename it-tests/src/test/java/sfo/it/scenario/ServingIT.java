@@ -135,6 +135,7 @@ class ServingIT extends PairStories {
     }
 
     @Test
+    @LongTest
     void aMirrorThatWasEndedStaysEndedWhenTheAgentIsRestarted() {
         pair.a.must("cdp", "disable", Pair.GROUP + "/tank", "-y");
         pair.until("a goes on alone", () -> mirror().path("sync").asText().equals("SOLO"));
@@ -151,6 +152,7 @@ class ServingIT extends PairStories {
     }
 
     @Test
+    @LongTest
     void aChangeReachesThePeersBackup() throws IOException {
         long before = newest();
         Path old = Files.writeString(folder.resolve("exports"), "/srv/backed *(rw)\n/srv/too *(ro)\n");

@@ -9,10 +9,12 @@ import sfo.agent.lab.Sfo;
 import sfo.agent.lab.Workload;
 import sfo.it.harness.Labs;
 import sfo.ops.exec.Exec;
+import sfo.testing.LongTest;
 
 /** A volume on a disk that both appliances reach: only who is known to be off is taken over from. */
 @Tag("I1")
 @Tag("I4")
+@LongTest
 class SharedDiskIT extends LabStories {
     @Test
     void silenceIsNoProofThatNobodyWritesToTheSameDisk() throws Exception {

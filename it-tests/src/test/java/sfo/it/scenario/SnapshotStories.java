@@ -128,6 +128,7 @@ abstract class SnapshotStories {
     }
 
     @Test
+    @LongTest
     void aPowerCutLosesWhatCameAfterTheLastSnapshotWhichIsSaidBeforeAndFoundLater() throws Exception {
         NavigableMap<String, NavigableSet<String>> before = lab.dump("b");
         inside("a", "sh", "-c", "echo early > " + ROOT + "/early");

@@ -36,12 +36,14 @@ import sfo.protocol.model.Volume.FileSystem;
 import sfo.protocol.model.Volume.LinkLoss;
 import sfo.protocol.model.Volume.Mode;
 import sfo.testing.HostTest;
+import sfo.testing.LongTest;
 
 /** A database has its log on one volume and its tables on another; one of two links breaks, then the primary dies. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Execution(ExecutionMode.CONCURRENT)
 @SideBySide
 @HostTest
+@LongTest
 class GroupConsistencyTest {
     private static final Claim FIRST = claim(1, "a");
     private static final int BLOCK = 4096;

@@ -33,12 +33,14 @@ import sfo.ops.volume.SplitBrainCopy;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 import sfo.testing.HostTest;
+import sfo.testing.LongTest;
 
 /** The mirror's own snapshots of an ext4, on real daemons, while a client writes. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ResourceLock("mounts")
 @SuppressWarnings("NullAway.Init")
 @HostTest
+@LongTest
 class ImagesTest {
     private final Exec exec = new Exec();
     private MirrorRig rig;

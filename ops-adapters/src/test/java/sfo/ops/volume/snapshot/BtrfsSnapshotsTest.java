@@ -20,8 +20,10 @@ import sfo.ops.volume.fs.FileSystems;
 import sfo.ops.volume.fs.Mounts;
 import sfo.protocol.model.Volume;
 import sfo.testing.KernelSupport;
+import sfo.testing.LongTest;
 
 /** Each appliance has a btrfs on a loop device. */
+@LongTest
 class BtrfsSnapshotsTest extends SnapshotMirrorContract {
     @Override
     void assumePossible() throws Exception {

@@ -38,11 +38,13 @@ import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 import sfo.testing.HostTest;
+import sfo.testing.LongTest;
 
 /** What a dataset has of its own as a volume, on a real zfs-fuse. */
 @Timeout(120)
 @ResourceLock("mounts")
 @HostTest
+@LongTest
 class ZfsDatasetTest {
     private static final String HOME = "tank/home";
     private static final String KEPT = HOME + ".kept-1-a";
