@@ -26,8 +26,8 @@ import sfo.config.load.SettingsErrors.Problem;
 
 /** Reads a settings file (HOCON; see {@code sfo-example.conf} beside this class's resources). */
 public final class SettingsFile {
-    /** The kernel's limit for the path of a Unix socket, without the closing zero. */
-    private static final int LONGEST_SOCKET = 107;
+    /** The kernel allows 107 bytes, and the agent first binds the socket under a longer name. */
+    private static final int LONGEST_SOCKET = 100;
 
     private static final Pattern SIDE_BY_SIDE = Pattern.compile("\\}\\s*\\{");
 

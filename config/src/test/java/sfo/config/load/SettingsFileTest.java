@@ -256,9 +256,9 @@ class SettingsFileTest {
 
     @Test
     void aSocketPathThatTheKernelCannotTakeIsRefused() throws IOException {
-        assertThat(load(example.replace("/run/sfo/control.sock", "/" + "x".repeat(107))))
+        assertThat(load(example.replace("/run/sfo/control.sock", "/" + "x".repeat(100))))
                 .hasMessageContaining("sfo.socket")
-                .hasMessageContaining("107 bytes");
+                .hasMessageContaining("100 bytes");
     }
 
     @Test
