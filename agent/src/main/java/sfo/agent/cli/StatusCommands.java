@@ -57,6 +57,11 @@ final class StatusCommands {
                     status.appliance(), status.version(), status.bootIdentity(), status.members(), chosen);
         }
 
+        /** The status for output. As JSON, it includes the config backups, which {@link #page} adds to the text. */
+        final Views.StatusView shown(@Nullable String group) {
+            return json ? status(group).withBackups(backups().orElse(List.of())) : status(group);
+        }
+
         final String page(Views.StatusView status) {
             return new StatusPage(status, backups(), verbose, session().now())
                     .text(session().console.width());
@@ -92,7 +97,7 @@ final class StatusCommands {
 
         @Override
         Answer run() {
-            return Answer.done("", status(group));
+            return Answer.done("", shown(group));
         }
 
         @Override
@@ -114,7 +119,7 @@ final class StatusCommands {
         Answer run() {
             CompletableFuture<Void> gone = session().console.gone().toCompletableFuture();
             while (!gone.isDone()) {
-                Views.StatusView status = status(group);
+                Views.StatusView status = shown(group);
                 if (json) {
                     session().json(status);
                 } else {

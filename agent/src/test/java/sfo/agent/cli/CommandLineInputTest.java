@@ -237,4 +237,15 @@ class CommandLineInputTest {
         assertThat(exit).as(output.err::toString).isZero();
         return output.out.toString();
     }
+
+    @Test
+    void statusAsJsonListsTheNewestConfigBackup() throws Exception {
+        FakeConsole console = FakeConsole.script();
+        assertThat(console.words(new FakeOperations(), "status", "--json")).isZero();
+        assertThat(Json.MAPPER
+                        .readTree(console.out.toString())
+                        .at("/groups/0/backups")
+                        .findValuesAsText("sequence"))
+                .containsExactly("17");
+    }
 }

@@ -2,6 +2,7 @@ package sfo.protocol.control;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -36,7 +37,16 @@ public final class Views {
     }
 
     public record StatusView(
-            String appliance, String version, String bootIdentity, List<MemberView> members, List<GroupView> groups) {}
+            String appliance, String version, String bootIdentity, List<MemberView> members, List<GroupView> groups) {
+        public StatusView withBackups(List<BackupView> all) {
+            return new StatusView(
+                    appliance,
+                    version,
+                    bootIdentity,
+                    members,
+                    groups.stream().map(g -> g.withBackups(all)).toList());
+        }
+    }
 
     /**
      * @param state of the membership view: {@code up}, {@code joining}, {@code unreachable}, {@code down}, {@code absent}
@@ -76,7 +86,28 @@ public final class Views {
             List<MirrorState> mirrors,
             List<BackupView> backups,
             List<Reason> reasons,
-            Optional<SagaView> operation) {}
+            Optional<SagaView> operation) {
+        /** With the newest of {@code all} for each pair of members, as source and keeper. */
+        public GroupView withBackups(List<BackupView> all) {
+            Map<List<String>, BackupView> newest = new LinkedHashMap<>();
+            all.stream()
+                    .filter(b -> definition.members().containsAll(List.of(b.appliance(), b.keptBy())))
+                    .forEach(b -> newest.merge(
+                            List.of(b.appliance(), b.keptBy()),
+                            b,
+                            (x, y) -> y.made().isAfter(x.made()) ? y : x));
+            return new GroupView(
+                    definition,
+                    state,
+                    claim,
+                    servedHere,
+                    waiting,
+                    mirrors,
+                    List.copyOf(newest.values()),
+                    reasons,
+                    operation);
+        }
+    }
 
     /** A config backup of {@code appliance} that is kept on {@code keptBy}. */
     public record BackupView(
