@@ -33,6 +33,8 @@ import sfo.protocol.peer.MirrorMessage;
  */
 final class GrowthFinisher extends AbstractBehavior<GrowthFinisher.Command> {
     private static final Duration RETRY = Duration.ofSeconds(2);
+    /** After the same error twice. */
+    private static final Duration SLOW_RETRY = Duration.ofSeconds(10);
     /** Growing a file system of many terabytes takes minutes. */
     private static final Duration LIMIT = Duration.ofHours(1);
     /** Longer than a replica accepts a request and then waits for its primary, so a late request cannot mislead it. */
@@ -116,11 +118,12 @@ final class GrowthFinisher extends AbstractBehavior<GrowthFinisher.Command> {
     private Behavior<Command> ended(Ended c) {
         String group = c.standing().group().name();
         running.remove(group);
-        if (!c.error().equals(errors.put(group, c.error())) && !c.error().isEmpty()) {
+        boolean repeated = c.error().equals(errors.put(group, c.error()));
+        if (!repeated && !c.error().isEmpty()) {
             getContext().getLog().warn("Growth in group {} is unfinished and will be retried: {}", group, c.error());
         }
         if (!c.error().isEmpty()) {
-            timers.startSingleTimer(new Retry(group), RETRY);
+            timers.startSingleTimer(new Retry(group), repeated ? SLOW_RETRY : RETRY);
         }
         return c.standing().equals(groups.get(group)) ? this : start(group);
     }

@@ -1,5 +1,8 @@
 package sfo.it.vm;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
+
 import java.io.IOException;
 import java.util.List;
 import sfo.agent.lab.Lab;
@@ -24,6 +27,10 @@ final class GrowStory extends VmStory {
 
     @Override
     Report tell() throws IOException {
+        for (String appliance : Lab.APPLIANCES) {
+            Path settings = lab.folder().resolve(appliance).resolve("sfo.conf");
+            Files.writeString(settings, Files.readString(settings).replace("kernel-nbd = false", "kernel-nbd = true"));
+        }
         serve();
         try (Workload nfs = lab.clients().get(0);
                 Workload iscsi = lab.iscsiClient(IQN, 1)) {

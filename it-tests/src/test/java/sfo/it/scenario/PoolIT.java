@@ -85,7 +85,9 @@ class PoolIT {
         try (Workload onA = smb(lab)) {
             onA.start();
             awaitMore(onA, 5);
-            onA("cdp grow demo/tank --size 256M -y");
+            Exec.Output grow = lab.sfo("a", LIMIT, List.of("cdp", "grow", "tank", "--size", "256M", "-y", "--json"));
+            assertThat(grow.exit()).as("%s", grow).isEqualTo(5);
+            assertThat(grow.out()).contains("next imported");
             lab.cutPower("a");
             sfo.must("b", "failover", Lab.GROUP, "--reason", "a lost its power");
             awaitMore(onA, 3);

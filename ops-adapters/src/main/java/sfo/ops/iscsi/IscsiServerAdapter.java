@@ -146,6 +146,7 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
             if (wanted.stream().anyMatch(w -> isSame(w, target) && !target.isResizedIn(w))) {
                 there.put(target.id(), target);
             } else {
+                closed(control, target, shown, call);
                 control.deleteTarget(target.id(), call);
             }
         }

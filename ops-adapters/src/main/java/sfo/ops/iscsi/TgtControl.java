@@ -1,5 +1,8 @@
 package sfo.ops.iscsi;
 
+import java.time.Duration;
+import sfo.ops.server.RunFiles;
+
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
@@ -90,9 +93,20 @@ final class TgtControl {
         ask(Mode.TARGET, Act.NEW, new Subject(id, 0, 0, 0), "targetname=" + iqn, call);
     }
 
-    /** With its sessions. */
+    /** With its sessions. tgtd refuses while a LUN has a command in progress, so this waits for those. */
     void deleteTarget(int id, Call call) throws HostException {
-        ask(Mode.TARGET, Act.DELETE, new Subject(id, 0, 0, 0), "", call);
+        Call patience = call.atMost(Duration.ofSeconds(5));
+        while (true) {
+            try {
+                ask(Mode.TARGET, Act.DELETE, new Subject(id, 0, 0, 0), "", call);
+                return;
+            } catch (HostException e) {
+                if (patience.left().isZero()) {
+                    throw e;
+                }
+                RunFiles.pause();
+            }
+        }
     }
 
     /** @param sync a write is on disk before it is acknowledged, and the disk says that it has no write cache */

@@ -150,8 +150,9 @@ public final class GrowthRules {
 
     /** What the operator must know beforehand. */
     public static String impact(Volume volume) {
-        return volume.kind() instanceof VolumeKind.BuiltIn
+        String pause = volume.kind() instanceof VolumeKind.BuiltIn
                 ? "Reads and writes pause briefly while the mirror restarts; clients stay connected."
                 : "Clients are not interrupted.";
+        return volume.hasPool() ? pause + " With zfs-fuse, the pool grows only at the next move or failover." : pause;
     }
 }

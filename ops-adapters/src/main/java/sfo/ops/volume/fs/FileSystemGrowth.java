@@ -80,7 +80,7 @@ public final class FileSystemGrowth {
             case XFS -> exec.need(call, "xfs_growfs", "-d", point.toString());
             case BTRFS ->
                 exec.need(call, "btrfs", "filesystem", "resize", deviceId(point, call) + ":max", point.toString());
-            case ZFS -> new Zfs(exec, List.of()).expand(source, disk, call);
+            case ZFS -> new Zfs(exec, List.of()).expand(source, disk, volume.bytes(), call);
         }
         exec.need(call, "sync", "--file-system", point.toString());
     }

@@ -43,6 +43,10 @@ public final class Zfs {
 
     private static final Duration ANSWERS = Duration.ofSeconds(5);
     private static final Pattern NUMBER = Pattern.compile("\\d{1,20}");
+    /** At most this much of a device is not part of its pool. */
+    private static final long LABELS = 5L << 20;
+
+    private static final Pattern DEVICE_SIZE = Pattern.compile("asize: (\\d{1,18})");
     private static final Pattern LABEL = Pattern.compile("^    pool_guid: (\\d{1,20})$", Pattern.MULTILINE);
 
     private final Exec exec;
@@ -207,9 +211,15 @@ public final class Zfs {
     }
 
     /** Lets an imported pool use all of its only disk. */
-    void expand(String pool, Path disk, Call call) throws HostException {
+    void expand(String pool, Path disk, long bytes, Call call) throws HostException {
         Path known = Files.isRegularFile(disk) ? disk : deviceFolder(pool).resolve("disk");
         need(call, "zpool", "online", "-e", pool, known.toString());
+        // zfs-fuse reports success, but reads the size of a device only at an import.
+        Matcher size = DEVICE_SIZE.matcher(run(call, "zdb", "-l", disk.toString()).out());
+        if (!size.find() || Long.parseLong(size.group(1)) < bytes - LABELS) {
+            throw new HostException("pool " + pool + " does not use its new space yet; with zfs-fuse, a pool grows only"
+                    + " when it is next imported, for example by sfo move");
+        }
     }
 
     private static Path deviceFolder(String pool) {

@@ -105,16 +105,22 @@ final class CoreDaemon {
     /** Takes writes from a primary, over TCP with TLS; each is on disk before it is acknowledged if {@code durable}. */
     void exportTcp(String address, int port, String name, boolean durable, Call call) throws HostException {
         Map<String, Object> at = Map.of("type", "inet", "data", Map.of("host", address, "port", String.valueOf(port)));
-        serve(Map.of("addr", at, "tls-creds", keys.readBy(daemon, "server", call)), TO_PRIMARY, name, durable, call);
+        serve(Map.of("addr", at, "tls-creds", keys.readBy(daemon, "server", call)), TO_PRIMARY, NODE, name, durable, call);
     }
 
     /** Takes the front's requests, over a Unix socket. */
     void exportUnix(Path socket, Call call) throws HostException {
         Map<String, Object> at = Map.of("type", "unix", "data", Map.of("path", socket.toString()));
-        serve(Map.of("addr", at), TO_FRONT, NODE, false, call);
+        // A mirror job puts its filter only below exports that exist when it starts. Writes to the node would bypass it.
+        String top = nodes(call).stream()
+                .filter(node -> node.path("drv").asText().equals("mirror_top"))
+                .map(node -> node.path("node-name").asText())
+                .findFirst()
+                .orElse(NODE);
+        serve(Map.of("addr", at), TO_FRONT, top, NODE, false, call);
     }
 
-    private void serve(Map<String, Object> server, String id, String name, boolean durable, Call call)
+    private void serve(Map<String, Object> server, String id, String node, String name, boolean durable, Call call)
             throws HostException {
         daemon.execute(call, "nbd-server-start", server);
         daemon.execute(
@@ -126,7 +132,7 @@ final class CoreDaemon {
                         "id",
                         id,
                         "node-name",
-                        NODE,
+                        node,
                         "name",
                         name,
                         "writable",
