@@ -26,6 +26,9 @@ import java.util.function.Consumer;
 import sfo.agent.failover.Retry;
 import sfo.agent.rules.backup.BackupRules;
 import sfo.agent.rules.backup.BackupRules.Holding;
+import sfo.agent.rules.group.GatedAddresses;
+import sfo.agent.rules.group.GroupState;
+import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.readiness.AccountRules;
 import sfo.config.load.Settings;
 import sfo.ops.api.Call;
@@ -86,6 +89,10 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     /** The users and groups that shares name, as {@link AccountRules#text} has them. */
     private record Accounts(String text) {}
 
+    /** A member's state after a change. */
+    private record Changed(String group, GroupState state) {}
+
+    private final Map<String, GroupState> states = new HashMap<>();
     private final Map<String, Holding> holdings = new HashMap<>();
     private String accounts = "";
     private final GroupEnvironment around;
@@ -176,6 +183,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                 .onCommand(Survey.class, this::survey)
                 .onCommand(ToServices.class, (known, c) -> Effect().none().thenRun(s -> services.tell(c.command())))
                 .onCommand(Holding.class, (known, c) -> Effect().none().thenRun(s -> holding(s, c)))
+                .onCommand(Changed.class, (known, c) -> Effect().none().thenRun(s -> updateGate(s, c)))
                 .onCommand(Accounts.class, (known, c) -> Effect().none().thenRun(s -> accountsFound(s, c)))
                 .onCommand(
                         Names.class,
@@ -207,6 +215,15 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
             lookUpAccounts();
         }
         services.tell(new Services.Serving(c.group(), c.definition()));
+        // A standby holds nothing, but needs the group's addresses for its gate.
+        CompletableFuture<GroupViews.Known> shown = new CompletableFuture<>();
+        var unused = shown.thenAccept(view -> self.tell(new Changed(c.group(), view.state())));
+        member(c.group()).tell(new GroupMember.Show(shown));
+    }
+
+    private void updateGate(Known known, Changed changed) {
+        states.put(changed.group(), changed.state());
+        GatedAddresses.of(around.self(), known.groups(), states).ifPresent(around.host()::gate);
     }
 
     private void backUp(Known known) {

@@ -2,8 +2,6 @@ package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -17,17 +15,14 @@ import sfo.testing.LongTest;
 class NetworkFaultsIT extends AdminScenario {
     @Test
     void checkReportsGateMtuAndBridgePort() throws Exception {
-        String gate = Files.readAllLines(Path.of("../agent/systemd/sfo-gate@.service")).stream()
-                .filter(line -> line.startsWith("ExecStart="))
-                .findFirst()
-                .orElseThrow()
-                .substring("ExecStart=".length())
-                .replace("%i", Lab.ADDRESS);
-        shell("a", gate);
-        shell("b", gate);
         until("no findings", () -> check("b").isEmpty());
         shell("b", "nft flush ruleset; ip link set eth0 mtu 9000");
-        assertThat(check("a")).contains("GATE-MISSING", "MTU-DIFFERS");
+        until("the gate is restored", () -> shell("b", "nft list ruleset").contains(Lab.ADDRESS));
+        assertThat(check("a")).contains("MTU-DIFFERS").doesNotContain("GATE-MISSING");
+
+        shell("b", "mount --bind /bin/false $(command -v nft)");
+        assertThat(check("a")).contains("GATE-MISSING");
+        shell("b", "umount --lazy $(command -v nft)");
 
         shell("b", """
     ip link set eth0 mtu 1500

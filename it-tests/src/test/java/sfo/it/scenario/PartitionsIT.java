@@ -304,7 +304,8 @@ class PartitionsIT {
         lab.boot("a");
         try (Capture capture = lab.capture(Speakers.FILTER)) {
             Speakers speakers = new Speakers(capture, Lab.ADDRESS, mac);
-            inside("a", "nft", gate());
+            // This is what sfo-gate.service does.
+            inside("a", "nft", "-f", lab.folder().resolve("a/data/gate.nft").toString());
             inside("a", "ip", "addr", "add", Lab.ADDRESS + "/24", "dev", "eth0");
             String image = inside("a", "find", lab.folder().resolve("a").toString(), "-name", "tank.img")
                     .strip();
@@ -366,16 +367,6 @@ class PartitionsIT {
         return inside("b", "ip", "neigh", "show", Lab.ADDRESS)
                 .split("lladdr ")[1]
                 .split(" ")[0];
-    }
-
-    /** What the unit of the failover address's gate has nft do. */
-    private static String gate() throws IOException {
-        return Files.readAllLines(Path.of("../agent/systemd/sfo-gate@.service")).stream()
-                .filter(line -> line.startsWith("ExecStart="))
-                .map(line -> line.substring(line.indexOf('"') + 1, line.lastIndexOf('"'))
-                        .replace("%i", Lab.ADDRESS))
-                .findFirst()
-                .orElseThrow();
     }
 
     private String inside(String appliance, String... argv) throws HostException {

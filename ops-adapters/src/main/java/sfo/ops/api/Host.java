@@ -1,5 +1,6 @@
 package sfo.ops.api;
 
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -60,6 +61,12 @@ public interface Host {
     default List<Lack> taken(GroupDefinition group, Call call) throws HostException {
         return List.of();
     }
+
+    /**
+     * Keeps the host itself from using these addresses, from now on and after a reboot. Replaces the previous set. Does not
+     * block; {@link #probeNetwork} reports failures.
+     */
+    default void gate(Set<InetAddress> failoverAddresses) {}
 
     /** Problems that only {@code sfo check} looks for, because finding them takes probes on the network. */
     default List<Reason> probeNetwork(GroupDefinition group, Call call) throws HostException {

@@ -1,5 +1,6 @@
 package sfo.ops.linux;
 
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +35,7 @@ import sfo.ops.iscsi.AnsweringTargetsAdapter;
 import sfo.ops.iscsi.IscsiServerAdapter;
 import sfo.ops.iscsi.KernelIscsiAdapter;
 import sfo.ops.iscsi.LioModules;
+import sfo.ops.network.AddressGate;
 import sfo.ops.network.Namespace;
 import sfo.ops.network.Network;
 import sfo.ops.network.NetworkChecks;
@@ -91,12 +93,14 @@ public final class LinuxHost implements Host, AutoCloseable {
     private final FenceAgents fences;
     private final StorageScanner found;
     private final OfflineResources offline;
+    private final AddressGate gate;
     private final Settings settings;
     private final Map<String, List<Adapter<? extends Resource>>> families = new TreeMap<>();
 
     /** @param keys for what this process itself sends to other agents */
     public LinuxHost(Settings settings, Supplier<SSLContext> keys) {
         this.settings = settings;
+        gate = new AddressGate(exec, Namespace.OWN, gateFile(settings));
         offline = new OfflineResources(settings.run().resolve("offline"));
         StorageNetwork storage = new StorageNetwork(
                 settings.mirrorAddress(), settings.tls(), settings.resyncLimit(), settings.kernelNbd());
@@ -145,6 +149,12 @@ public final class LinuxHost implements Host, AutoCloseable {
         families.put("auto-service", List.of(services.adapter()));
         fences = new FenceAgents(exec, settings.peers());
         found = new StorageScanner(exec, ownMirror.records());
+    }
+
+    /** The agent's unit names the file that {@code sfo-gate.service} loads, wherever {@code sfo.data} is. */
+    private static Path gateFile(Settings settings) {
+        String named = System.getenv("SFO_GATE_FILE");
+        return named == null ? settings.data().resolve("gate.nft") : Path.of(named);
     }
 
     private List<Adapter<? extends Resource>> withoutOffline(Adapter<?>... adapters) {
@@ -256,7 +266,12 @@ public final class LinuxHost implements Host, AutoCloseable {
 
     @Override
     public List<Reason> probeNetwork(GroupDefinition group, Call call) throws HostException {
-        return new NetworkChecks(exec, probe(), settings).of(group, call);
+        return new NetworkChecks(exec, probe(), settings, gate).of(group, call);
+    }
+
+    @Override
+    public void gate(Set<InetAddress> failoverAddresses) {
+        gate.keep(failoverAddresses);
     }
 
     @Override
@@ -355,6 +370,7 @@ public final class LinuxHost implements Host, AutoCloseable {
 
     @Override
     public void close() {
+        gate.close();
         network.close();
         drbd.close();
         snapshots.close();

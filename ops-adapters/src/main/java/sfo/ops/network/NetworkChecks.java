@@ -16,16 +16,18 @@ import sfo.protocol.model.Nic;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 
-/** The network probes of {@code sfo check}: address gate, gateways and path MTU. Changes nothing. */
+/** The network probes of {@code sfo check}: address gate, gateways and path MTU. */
 public final class NetworkChecks {
     private final Exec exec;
     private final LifeProbe probe;
     private final Settings settings;
+    private final AddressGate gate;
 
-    public NetworkChecks(Exec exec, LifeProbe probe, Settings settings) {
+    public NetworkChecks(Exec exec, LifeProbe probe, Settings settings, AddressGate gate) {
         this.exec = exec;
         this.probe = probe;
         this.settings = settings;
+        this.gate = gate;
     }
 
     public List<Reason> of(GroupDefinition group, Call call) throws HostException {
@@ -49,19 +51,31 @@ public final class NetworkChecks {
     }
 
     private List<Reason> gate(GroupDefinition group, Call call) throws HostException {
-        List<Set<String>> tables = List.of(gateTable("arp", call), gateTable("ip", call));
-        return group.interfaces().stream()
-                .flatMap(slot -> slot.addresses().stream())
-                .filter(address -> !address.isV6())
-                .map(Cidr::host)
-                .filter(address ->
-                        !tables.stream().allMatch(tokens -> tokens.containsAll(List.of(address, "@held", "drop"))))
-                .map(address -> new Reason(
-                        "GATE-MISSING",
-                        Weight.WARNS,
-                        "the address gate for " + address + " is not loaded on " + settings.appliance(),
-                        "on " + settings.appliance() + ", run: systemctl restart sfo-gate@" + address))
-                .toList();
+        AddressGate.State state = gate.update(call);
+        List<Reason> found = new ArrayList<>();
+        for (FailoverInterface slot : group.interfaces()) {
+            for (Cidr address : slot.addresses()) {
+                // Without a problem, the address belongs to a definition that has not arrived here yet.
+                if (!state.problem().isEmpty()
+                        && !state.gated().contains(address.address())
+                        && !hasManualGate(address, call)) {
+                    found.add(new Reason(
+                            "GATE-MISSING",
+                            Weight.WARNS,
+                            "the address gate for " + address.host() + " is not in place on " + settings.appliance()
+                                    + ": " + state.problem(),
+                            "correct this on " + settings.appliance() + "; the agent then loads the gate"));
+                }
+            }
+        }
+        return found;
+    }
+
+    /** Whether an instance of {@code sfo-gate@.service} covers the address. */
+    private boolean hasManualGate(Cidr address, Call call) throws HostException {
+        List<String> tokens = List.of(address.host(), "@held", "drop");
+        return gateTable("arp", call).containsAll(tokens)
+                && gateTable("ip", call).containsAll(tokens);
     }
 
     /** The tokens of the table's listing, which is empty if there is no such table. */

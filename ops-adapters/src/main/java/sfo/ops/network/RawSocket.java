@@ -116,13 +116,23 @@ final class RawSocket implements AutoCloseable {
 
     /** Receives a message whenever a link is added, changed or removed (rtnetlink, RTMGRP_LINK). */
     static RawSocket linkEvents(Namespace where, Call call) throws HostException {
+        return netlink(where, 0, 1, "link events", call);
+    }
+
+    /** Receives a message whenever an nftables object is added or removed (NETLINK_NETFILTER, NFNLGRP_NFTABLES). */
+    static RawSocket rulesetEvents(Namespace where, Call call) throws HostException {
+        return netlink(where, 12, 1 << 6, "nftables events", call);
+    }
+
+    private static RawSocket netlink(Namespace where, int protocol, int groups, String what, Call call)
+            throws HostException {
         byte[] address = ByteBuffer.allocate(12)
                 .order(ByteOrder.nativeOrder())
                 .putShort(0, (short) Libc.AF_NETLINK)
-                .putInt(8, 1)
+                .putInt(8, groups)
                 .array();
         return where.call(
-                () -> open(Libc.AF_NETLINK, 0, "link events", socket -> Libc.bind(socket, address, address.length)),
+                () -> open(Libc.AF_NETLINK, protocol, what, socket -> Libc.bind(socket, address, address.length)),
                 call);
     }
 

@@ -282,8 +282,8 @@ public enum ReasonCode {
             Weight.BLOCKS),
     GATE_MISSING(
             Area.HOST,
-            "The [address gate](network.md#the-gate) is not loaded",
-            "Run `systemctl restart sfo-gate@ADDRESS`",
+            "The agent cannot load or store the [address gate](network.md#the-gate)",
+            "Correct the cause that the message names; the agent retries",
             Weight.WARNS),
     GATEWAY_SILENT(
             Area.HOST,

@@ -1,0 +1,67 @@
+package sfo.ops.network;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+
+/** Follows the kernel's nftables events, and calls a listener when one table may have changed. Starts no process. */
+final class RulesetWatch implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(RulesetWatch.class);
+    private static final Duration WAIT = Duration.ofSeconds(10);
+
+    private final Namespace host;
+    private final String table;
+    private final Runnable listener;
+    private final AtomicBoolean started = new AtomicBoolean();
+    private volatile boolean closed;
+
+    RulesetWatch(Namespace host, String table, Runnable listener) {
+        this.host = host;
+        this.table = table;
+        this.listener = listener;
+    }
+
+    /** Does nothing if it has started already. */
+    void start() {
+        if (!started.getAndSet(true)) {
+            Thread thread = new Thread(this::run, "ruleset-watch");
+            thread.setDaemon(true);
+            thread.start();
+        }
+    }
+
+    private void run() {
+        while (!closed) {
+            try (RawSocket events = RawSocket.rulesetEvents(host, Call.within(WAIT))) {
+                listener.run(); // Events may have been missed.
+                while (!closed) {
+                    RawSocket.await(List.of(events), WAIT.toMillis());
+                    if (events.receive().filter(this::namesTable).isPresent()) {
+                        listener.run();
+                    }
+                }
+            } catch (HostException e) {
+                // Reloading a large ruleset can overflow the socket's buffer.
+                LOG.warn("cannot follow nftables events, retrying: {}", e.getMessage());
+                listener.run();
+                LockSupport.parkNanos(WAIT.toNanos());
+            }
+        }
+    }
+
+    /** Every event about a table, chain or rule carries the table's name. */
+    private boolean namesTable(byte[] message) {
+        return new String(message, StandardCharsets.ISO_8859_1).contains(table);
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+    }
+}
