@@ -11,12 +11,12 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import sfo.agent.cli.render.Render;
 import sfo.agent.rules.definition.DefinitionRules;
+import sfo.agent.rules.definition.InterfaceRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
-import sfo.protocol.model.Invalid;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Mac;
 import sfo.protocol.model.MacChoice;
@@ -118,7 +118,10 @@ final class GroupCommands extends CommandGroup {
     @Command(
             name = "set",
             description = {
-                "Change a group's MAC address, lease, witnesses or kernel servers, or remove a volume pattern.",
+                "Change a group's address, gateway, routes, NICs, MAC address, lease, witnesses or kernel servers, or"
+                        + " remove a volume pattern.",
+                "A change of address, gateway, routes or the active appliance's NIC closes the failover interface"
+                        + " briefly, and is rolled back if it fails. Clients of a removed address must reconnect.",
                 "On a running group, clients can reach a new MAC address as soon as it is announced. After a"
                         + " lease or witness change, both the old and the new quorum settings apply until a majority of the"
                         + " voters has the new ones."
@@ -126,6 +129,9 @@ final class GroupCommands extends CommandGroup {
             footer = {
                 "",
                 "Examples:",
+                "  sfo group set g1 --address 10.88.0.100/24 --gateway 10.88.0.254 --dry-run",
+                "  sfo group set g1 --nic a=bond0 --nic b=bond0",
+                "  sfo group set g1 --slot fo1 --no-gateway",
                 "  sfo group set g1 --lease 10 --witness w",
                 "  sfo group set g1 --lease off --no-witness w",
                 "  sfo group set g1 -m 02:77:00:00:01:00",
@@ -153,8 +159,11 @@ final class GroupCommands extends CommandGroup {
         @Option(
                 names = "--slot",
                 paramLabel = "fo0|fo1",
-                description = "The failover interface that --mac applies to. Default: fo0.")
+                description = "The failover interface to change. Default: fo0.")
         String slot = "fo0";
+
+        @picocli.CommandLine.Mixin
+        InterfaceForm network = new InterfaceForm();
 
         @Option(
                 names = "--lease",
@@ -204,6 +213,16 @@ final class GroupCommands extends CommandGroup {
             long alone = Stream.of(pattern, kernel, noKernel)
                     .filter(Objects::nonNull)
                     .count();
+            if (network.isGiven()) {
+                if (alone > 0 || mac != null || lease != null || !more.isEmpty() || !fewer.isEmpty()) {
+                    throw new Session.Usage(
+                            "--address, --gateway, --route and --nic cannot be combined with other changes; make one change at a time");
+                }
+                return changeInterface(group);
+            }
+            if (network.dryRun) {
+                throw new Session.Usage("--dry-run requires --address, --gateway, --route or --nic");
+            }
             if (alone > 0 && (alone > 1 || mac != null || lease != null || !more.isEmpty() || !fewer.isEmpty())) {
                 throw new Session.Usage(
                         "--no-pattern, --kernel and --no-kernel cannot be combined with other changes; make one change at a time");
@@ -226,6 +245,29 @@ final class GroupCommands extends CommandGroup {
                         "-m cannot be combined with --lease, --witness or --no-witness; make one change at a time");
             }
             return changeTerms(group);
+        }
+
+        private Answer changeInterface(GroupDefinition group) {
+            Requests.InterfaceChange change = network.request(group.name(), slot);
+            GroupDefinition changed = InterfaceRules.changed(group, change);
+            List<Views.GroupView> all = groups();
+            InterfaceForm.validate(
+                    changed, all.stream().map(Views.GroupView::definition).toList());
+            String subject = "interface " + slot + " of group " + group.name();
+            if (changed.interfaces().equals(group.interfaces())) {
+                return Answer.done(subject + " already has these settings");
+            }
+            String active = all.stream()
+                    .filter(view -> view.definition().name().equals(group.name()))
+                    .map(view -> view.claim().appliance())
+                    .findFirst()
+                    .orElse("");
+            session().console.err(InterfaceForm.summary(group, InterfaceRules.slot(changed, slot), active));
+            if (!change.dryRun() && !session().confirmed("Change " + subject + "?", yes)) {
+                return Session.unchanged();
+            }
+            return follow(
+                    "change", group.name(), news -> operations().groups().changeInterface(change, operator(), news));
         }
 
         private Answer changeTerms(GroupDefinition group) {
@@ -253,19 +295,11 @@ final class GroupCommands extends CommandGroup {
         }
 
         private Answer changeMac(GroupDefinition group) {
-            FailoverInterface chosen = group.interfaces().stream()
-                    .filter(i -> i.slot().equals(slot))
-                    .findFirst()
-                    .orElseThrow(() -> new Invalid(
-                            "slot",
-                            slot,
-                            oneOf(group.interfaces().stream()
-                                    .map(FailoverInterface::slot)
-                                    .toList())));
+            FailoverInterface chosen = InterfaceRules.slot(group, slot);
             if (mac == null && !session().console.canAsk()) {
                 throw new Session.Usage(
-                        "nothing to change: expected -m MAC, --lease, --witness, --no-witness, --kernel, --no-kernel or"
-                                + " --no-pattern");
+                        "nothing to change: expected -m MAC, --address, --gateway, --route, --nic, --lease, --witness,"
+                                + " --no-witness, --kernel, --no-kernel or --no-pattern");
             }
             String given = mac == null || mac.isEmpty() ? askedMac(chosen) : mac;
             MacChoice choice = GroupDraft.mac(given, group.name(), chosen.slot(), group.members());

@@ -7,6 +7,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import sfo.agent.failover.StepRunner.Outcome;
 import sfo.agent.rules.saga.Adjustment;
+import sfo.agent.rules.saga.InterfaceRestart;
 import sfo.agent.rules.saga.SagaState;
 import sfo.protocol.events.SagaEvent;
 import sfo.protocol.plan.Facts;
@@ -30,7 +31,7 @@ final class PlanChange {
     static CompletionStage<String> back(
             StepRunner runner, String saga, SagaState state, SagaEvent.AdjustIntended intent, String why) {
         return change(runner, saga, intent.plan(), state.plan(), before(state, intent))
-                .thenApply(error -> error.isEmpty() ? why : why + "; the rollback also failed: " + error);
+                .thenApply(error -> error.isEmpty() ? why : why + InterfaceRestart.ROLLBACK_FAILED + error);
     }
 
     private static Map<String, Facts> before(SagaState state, SagaEvent.AdjustIntended intent) {
@@ -43,7 +44,11 @@ final class PlanChange {
             StepRunner runner, String saga, Plan from, Plan to, Map<String, Facts> before) {
         Adjustment adjustment = Adjustment.between(from, to);
         CompletionStage<String> sofar = CompletableFuture.completedFuture("");
-        for (Step step : adjustment.apply()) {
+        InterfaceRestart restart = InterfaceRestart.between(from, to);
+        for (Step step : restart.close()) {
+            sofar = then(sofar, step, () -> runner.revert(saga, step, Facts.NOTHING));
+        }
+        for (Step step : restart.apply()) {
             sofar = then(sofar, step, () -> runner.apply(saga, step));
         }
         for (Step step : adjustment.revert()) {

@@ -19,6 +19,10 @@ public interface GroupOperations {
 
     CompletionStage<Answer> setMac(String group, String slot, MacChoice mac, Requests.Operator by);
 
+    /** Checks the change with every member and, unless it is a dry run, makes it or rolls it back. */
+    CompletionStage<Answer> changeInterface(
+            Requests.InterfaceChange change, Requests.Operator by, Consumer<Progress> progress);
+
     /** Ends when the former terms hold no more, or again. An Invalid fails the stage. */
     CompletionStage<Answer> changeTerms(Requests.TermsChange change, Requests.Operator by, Consumer<Progress> progress);
 

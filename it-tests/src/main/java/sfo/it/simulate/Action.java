@@ -67,7 +67,9 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         ADOPT,
         /** of the member {@code other} */
         MAINTENANCE_ON,
-        MAINTENANCE_OFF
+        MAINTENANCE_OFF,
+        /** on whoever serves: another address or NIC; {@code number} says which */
+        CHANGE_INTERFACE
     }
 
     private static final Set<Kind> TYPED = Set.of(
@@ -83,7 +85,8 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
             Kind.MOVE,
             Kind.ADOPT,
             Kind.MAINTENANCE_ON,
-            Kind.MAINTENANCE_OFF);
+            Kind.MAINTENANCE_OFF,
+            Kind.CHANGE_INTERFACE);
 
     /** How often each kind is drawn; what follows it soon, most of the time, makes stories of it. */
     private static final List<Kind> LOTS = lots();
@@ -324,6 +327,33 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         return List.copyOf(all);
     }
 
+    /** The same with changes of the failover interface. A fault strikes two of three, and a failover may follow. */
+    static List<Action> withInterfaceChanges(Random random, List<Action> story, int members) {
+        List<Kind> troubles = List.of(
+                Kind.CUT_APART, Kind.KILL_AGENT, Kind.FREEZE, Kind.POWER_CUT, Kind.STEPS_FAIL, Kind.CUT, Kind.ISOLATE);
+        List<Action> all = new ArrayList<>(story);
+        int end = (int) story.get(story.size() - 1).at() + 1;
+        for (int i = random.nextInt(4); i >= 0; i--) {
+            long at = random.nextInt(random.nextBoolean() ? end : Math.min(end, 20_000));
+            all.add(new Action(at, Kind.CHANGE_INTERFACE, 0, 1, random.nextInt(100)));
+            if (random.nextInt(3) > 0) {
+                Kind trouble = troubles.get(random.nextInt(troubles.size()));
+                int victim = random.nextBoolean() ? 0 : random.nextInt(members);
+                int other = (victim + 1 + random.nextInt(members - 1)) % members;
+                long strikes = at + random.nextInt(1_200);
+                all.add(new Action(strikes, trouble, victim, other, random.nextInt(100)));
+                if (random.nextBoolean()) {
+                    all.add(new Action(strikes + random.nextInt(8_000), Kind.FAILOVER, other, victim, 0));
+                }
+                ended(random, trouble)
+                        .ifPresent(over ->
+                                all.add(new Action(strikes + 200 + random.nextInt(12_000), over, victim, other, 0)));
+            }
+        }
+        all.sort(Comparator.comparingLong(Action::at));
+        return List.copyOf(all);
+    }
+
     /** It comes back, and while the group is handed back to it something else happens. */
     private static void thereAndBack(List<Action> all, Random random, long at, int node, int other) {
         List<Kind> troubles =
@@ -371,6 +401,7 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
                                         Kind.CLOCK_JUMP,
                                         Kind.CHANGE_TERMS,
                                         Kind.CHANGE_MEMBERS,
+                                        Kind.CHANGE_INTERFACE,
                                         Kind.DISK_FAILS,
                                         Kind.REPLICAS_FAIL,
                                         Kind.DIES_AS_IT_OPENS)

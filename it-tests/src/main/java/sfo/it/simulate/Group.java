@@ -359,5 +359,12 @@ final class Group {
                     "of claim" + of() + " " + claim.tag() + " those serve: " + open + "; "
                             + parts().map(p -> p.name + " " + p.standing()).toList());
         }
+        Part active = on(claim.appliance());
+        boolean agrees = active.abstains()
+                || active.hands.serves(
+                        active.definition().orElseThrow().interfaces().get(0));
+        if (!agrees) {
+            throw new World.Violation("I2", active.name + " serves another interface than the one defined" + of());
+        }
     }
 }

@@ -1,13 +1,20 @@
 package sfo.it.simulate;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import sfo.agent.rules.saga.InterfaceRestart;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.agent.rules.saga.SagaState;
 import sfo.protocol.events.SagaEvent;
+import sfo.protocol.model.FailoverInterface;
+import sfo.protocol.model.Nic;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Phase;
 import sfo.protocol.plan.Resource;
@@ -34,6 +41,10 @@ final class Hands {
     private final Map<String, Facts> host = new TreeMap<>();
     private final Map<String, Long> busyUntil = new HashMap<>();
     private final List<Command> commands = new ArrayList<>();
+    private Optional<FailoverInterface> made = Optional.empty();
+    /** Another NIC means another device. It passes nothing while it is down, and has no lease until one is made. */
+    private boolean leaseLost;
+
     private double failing;
     /** Asked after each event. */
     private boolean open;
@@ -81,7 +92,8 @@ final class Hands {
         if (step.resource() instanceof Resource.PrimaryVolume p) {
             return part.isPrimary() && part.side.claim.equals(p.claim());
         }
-        return isApplied(step.resource().title());
+        return isApplied(step.resource().title())
+                && InterfaceRestart.opened(step).filter(slot -> !serves(slot)).isEmpty();
     }
 
     /** @param settle the agent is a new one: it ends what is left of the step's commands, and looks first */
@@ -115,11 +127,12 @@ final class Hands {
 
     private boolean proofFails(Step step) {
         // somebody answers for the address: the duplicate-address check finds it
-        return step.resource() instanceof Resource.FreeAddress
+        return step.resource() instanceof Resource.FreeAddress free
                 && part.group
                         .parts()
                         .anyMatch(other -> other != part
                                 && other.isOpen()
+                                && other.hands.hasAddressOf(free.definition())
                                 && world.network.bothWays(Network.LAN, part.number, other.number));
     }
 
@@ -138,7 +151,7 @@ final class Hands {
     void adjust(String id, Step step, boolean away, Done done) {
         start(step, () -> {
             endOrphans(id, step);
-            if (world.chance(failing)) {
+            if (world.chance(failing) || proofFails(step)) {
                 done.error("it failed");
                 return;
             }
@@ -148,13 +161,44 @@ final class Hands {
                     () -> {
                         checkAdjusting(id, step);
                         if (!away) {
-                            return act(step);
+                            checkReplaced(step);
+                            return act(step, true);
                         }
                         part.gated &= !(step.resource() instanceof Resource.IsolationLease);
                         return undo(step, Facts.NOTHING);
                     },
                     done);
         });
+    }
+
+    /** Applies a step of the served plan again, unless the saga has turned back meanwhile. */
+    void repair(String id, Step step, BooleanSupplier turnedBack, Done done) {
+        start(
+                step,
+                () -> run(
+                        id,
+                        step,
+                        () -> turnedBack.getAsBoolean() || proofFails(step) ? "it failed" : act(step, true),
+                        done));
+    }
+
+    /** I6: an interface gets another address or NIC only while it is closed. */
+    private void checkReplaced(Step step) {
+        if (step.resource() instanceof Resource.ClosedInterface closed && open && !serves(closed.definition())) {
+            throw new World.Violation("I6", part.name + " changes its interface while it is open");
+        }
+    }
+
+    /** Whether the interface was last made with these addresses and this NIC. */
+    boolean serves(FailoverInterface wanted) {
+        return made.filter(is -> !InterfaceRestart.differs(is, wanted, part.name))
+                .isPresent();
+    }
+
+    /** Whether a probe of the addresses of {@code asked} would find this interface, if it is open. */
+    boolean hasAddressOf(FailoverInterface asked) {
+        return made.filter(is -> !Collections.disjoint(is.addresses(), asked.addresses()))
+                .isPresent();
     }
 
     /** One at a time for each resource. */
@@ -239,6 +283,11 @@ final class Hands {
     }
 
     private String act(Step step) {
+        return act(step, false);
+    }
+
+    /** @param served whether the group is served here already, and only changed or repaired */
+    private String act(Step step, boolean served) {
         Resource resource = step.resource();
         if (resource instanceof Resource.PrimaryVolume p) {
             String error = part.group.mirror.promote(part, p.claim());
@@ -264,13 +313,24 @@ final class Hands {
             host.put(resource.title(), Facts.of("is", "applied"));
             changed();
         }
+        if (resource instanceof Resource.ClosedInterface closed) {
+            Nic nic = closed.definition().nics().get(part.name);
+            leaseLost |= made.filter(was -> !Objects.equals(was.nics().get(part.name), nic))
+                    .isPresent();
+            made = Optional.of(closed.definition());
+        }
+        leaseLost &= !(resource instanceof Resource.IsolationLease);
+        part.gated &= !(leaseLost && step.phase() == Phase.OPEN);
         part.gated |= resource instanceof Resource.IsolationLease;
         if (resource instanceof Resource.GroupHost) {
             part.gated = false; // it is another one than that which was left
         }
         if (resource instanceof Resource.OpenInterface) {
             world.tell(part.name + " OPENS" + part.group.of());
-            part.group.opened(part, part.lossPutUpWith());
+            // An interface that reopens under an expired lease passes nothing, just as before it closed.
+            if (!served || part.passes()) {
+                part.group.opened(part, part.lossPutUpWith());
+            }
         }
         return "";
     }

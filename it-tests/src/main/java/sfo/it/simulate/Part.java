@@ -300,6 +300,9 @@ final class Part {
 
     private void tick() {
         take(new Input.Tick());
+        if (world.interfacesChange && isServing()) {
+            saga(state.servingSaga().orElseThrow()).look();
+        }
         node.laterAnyway(1_000, this::tick);
     }
 
@@ -632,6 +635,21 @@ final class Part {
     private Saga saga(String id) {
         return sagas.computeIfAbsent(
                 id, name -> new Saga(this, name, sagaLogs.computeIfAbsent(name, n -> new ArrayList<>())));
+    }
+
+    /** As the member's actor does after a probe. */
+    void served(String id, SagaState saga) {
+        if (memory.operation().isEmpty()) {
+            take(new Input.SagaServes(id, saga));
+        }
+    }
+
+    /** Whether {@code prober} would find this appliance on the addresses that it knows. */
+    boolean isOpenFor(Part prober) {
+        return isOpen()
+                && prober.definition()
+                        .map(known -> hands.hasAddressOf(known.interfaces().get(0)))
+                        .orElse(true);
     }
 
     List<SagaEvent> sagaLog(String id) {

@@ -56,7 +56,7 @@ final class Proof {
             boolean witness = world.network.bothWays(network, part.number, Network.WITNESS);
             witnessed.merge(device, witness, Boolean::logicalOr);
         }
-        boolean address = other.isOpen() && world.network.bothWays(Network.LAN, part.number, other.number);
+        boolean address = other.isOpenFor(part) && world.network.bothWays(Network.LAN, part.number, other.number);
         answered.merge("address", address, Boolean::logicalOr);
     }
 

@@ -11,6 +11,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import sfo.agent.rules.member.Input;
 import sfo.agent.rules.saga.Adjustment;
+import sfo.agent.rules.saga.InterfaceRestart;
+import sfo.agent.rules.saga.RepairRules;
 import sfo.agent.rules.saga.SagaDecision;
 import sfo.agent.rules.saga.SagaEffect;
 import sfo.agent.rules.saga.SagaInput;
@@ -19,6 +21,7 @@ import sfo.agent.rules.saga.SagaState;
 import sfo.protocol.events.SagaEvent;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Plan;
+import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
 /** A saga as its actor carries it out: stored first, then done; it dies with its agent and is read again. */
@@ -31,6 +34,7 @@ final class Saga {
     private OptionalLong openUntil = OptionalLong.of(Long.MIN_VALUE / 2);
     private boolean released;
     private boolean storing;
+    private boolean looking;
     private final List<SagaInput> afterAdjusting = new ArrayList<>();
     private Optional<SagaRequest.Adjust> asked = Optional.empty();
 
@@ -104,7 +108,7 @@ final class Saga {
     }
 
     void adjust(SagaRequest.Adjust order) {
-        if (asked.isPresent() || state.adjusting().isPresent()) {
+        if (looking || asked.isPresent() || state.adjusting().isPresent()) {
             part.node.later(20, () -> adjust(order));
             return;
         }
@@ -124,9 +128,20 @@ final class Saga {
     /** Step by step, the new ones first; {@code then} is told the first error, or nothing. */
     private void change(Plan from, Plan to, Hands.Done then) {
         Adjustment adjustment = Adjustment.between(from, to);
-        Deque<Step> apply = new ArrayDeque<>(adjustment.apply());
+        InterfaceRestart restart = InterfaceRestart.between(from, to);
+        Deque<Step> apply = new ArrayDeque<>(restart.apply());
         Deque<Step> revert = new ArrayDeque<>(adjustment.revert());
-        changeNext(apply, revert, then);
+        if (restart.close().isEmpty()) {
+            changeNext(apply, revert, then);
+            return;
+        }
+        changeNext(new ArrayDeque<>(), new ArrayDeque<>(restart.close()), error -> {
+            if (error.isEmpty()) {
+                changeNext(apply, revert, then);
+            } else {
+                then.error(error);
+            }
+        });
     }
 
     private void changeNext(Deque<Step> apply, Deque<Step> revert, Hands.Done then) {
@@ -150,9 +165,45 @@ final class Saga {
             if (error.isEmpty()) {
                 take(new SagaInput.AdjustOver(""));
             } else {
-                change(to, from, again -> take(new SagaInput.AdjustOver(error + again)));
+                change(to, from, again -> take(new SagaInput.AdjustOver(error + rollback(again))));
             }
         });
+    }
+
+    private static String rollback(String error) {
+        return error.isEmpty() ? "" : InterfaceRestart.ROLLBACK_FAILED + error;
+    }
+
+    /** As the agent's periodic probe, for the interface only: repairs it, and then reports the state. */
+    void look() {
+        if (looking
+                || state.ended().isEmpty()
+                || state.back()
+                || state.adjusting().isPresent()
+                || asked.isPresent()) {
+            return;
+        }
+        List<Step> missing = state.plan().steps().stream()
+                .filter(step -> step.resource() instanceof Resource.OpenInterface && !part.hands.holds(step))
+                .toList();
+        if (!missing.isEmpty() && !released) {
+            looking = true;
+            repair(new ArrayDeque<>(RepairRules.inRepairOrder(missing, state.plan())));
+        }
+        part.served(id, state);
+    }
+
+    private void repair(Deque<Step> steps) {
+        Step next = steps.poll();
+        if (next == null || released || state.back()) {
+            looking = false;
+            return;
+        }
+        part.hands.repair(
+                id,
+                next,
+                () -> released || state.back(),
+                error -> repair(error.isEmpty() ? steps : new ArrayDeque<>()));
     }
 
     void pump() {
@@ -263,7 +314,7 @@ final class Saga {
             change(
                     state.adjusting().orElseThrow().plan(),
                     state.plan(),
-                    error -> take(new SagaInput.AdjustOver(a.why() + error)));
+                    error -> take(new SagaInput.AdjustOver(a.why() + rollback(error))));
         } else if (act instanceof SagaEffect.TellAdjusted a) {
             asked.ifPresent(order -> part.take(new Input.SagaAdjusted(id, order.id(), a.error())));
             asked = Optional.empty();

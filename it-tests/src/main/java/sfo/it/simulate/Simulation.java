@@ -7,9 +7,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.stream.LongStream;
+import sfo.agent.rules.definition.InterfaceRules;
 import sfo.agent.rules.member.OperatorRequest;
 import sfo.protocol.control.Requests;
+import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Lease;
+import sfo.protocol.model.Nic;
 import sfo.protocol.model.Terms;
 
 /**
@@ -78,6 +81,9 @@ final class Simulation {
         }
         if (World.hasMoves(seed)) {
             more = Action.withMoves(random, more, members);
+        }
+        if (World.changesInterfaces(seed)) {
+            more = Action.withInterfaceChanges(random, more, members);
         }
         if (World.typesInHaste(seed)) {
             more = Action.withHaste(new Random(~seed), more);
@@ -192,6 +198,7 @@ final class Simulation {
                 part.types(new OperatorRequest.Undo(new Requests.Undo(group, true, false), Node.ROOT));
             case CHANGE_TERMS -> changeTerms(part.group, action.number());
             case CHANGE_MEMBERS -> changeMembers(part.group, World.name(action.other()), action.number());
+            case CHANGE_INTERFACE -> changeInterface(part.group, action.number());
             case MOVE -> part.types(planned(group, Requests.Planned.Kind.MOVE, World.name(action.other())));
             case ADOPT ->
                 part.types(
@@ -224,6 +231,23 @@ final class Simulation {
                 .findFirst()
                 .ifPresent(
                         part -> part.types(new OperatorRequest.Change(d -> d.towards(wanted), "changed", Node.ROOT)));
+    }
+
+    /** Another address, the active appliance's other NIC, or both. */
+    private static void changeInterface(Group group, int number) {
+        Cidr address = Cidr.parse("10.0." + (1 + number) + "." + (100 + group.number) + "/24");
+        group.parts().filter(Part::isServing).findFirst().ifPresent(part -> {
+            Requests.InterfaceChange change = new Requests.InterfaceChange(
+                    group.name(),
+                    "fo0",
+                    number % 3 == 0 ? List.of() : List.of(address),
+                    Optional.empty(),
+                    Optional.empty(),
+                    number % 3 == 1 ? Map.of() : Map.of(part.name, new Nic("eth" + number, Nic.Use.SHARED)),
+                    false);
+            part.types(
+                    new OperatorRequest.Change(d -> InterfaceRules.changed(d, change), "interface changed", Node.ROOT));
+        });
     }
 
     /** One more, one less, or, most often, one in the place of {@code other}; now and then whoever needs to know of it. */

@@ -57,6 +57,7 @@ final class World {
     final boolean witness;
 
     final String witnessName;
+    final boolean interfacesChange;
     /** Whether appliances greet one another beside their groups, keep config backups, and have disks that fail. */
     final boolean whole;
     /** Every config backup that any appliance made, to the letter. */
@@ -81,6 +82,7 @@ final class World {
         this.random = new Random(seed);
         this.witness = hasWitness(seed);
         this.witnessName = name(members);
+        this.interfacesChange = changesInterfaces(seed);
         this.whole = isWhole(seed);
         this.groups = Group.all(this, seed, members);
         for (int i = 0; i < appliances(seed, members); i++) {
@@ -127,6 +129,11 @@ final class World {
     /** Seeds from {@link #FIRST_WITH_MOVES} on add planned actions, so that the schedules of lower seeds stay as they are. */
     static boolean hasMoves(long seed) {
         return seed >= FIRST_WITH_MOVES;
+    }
+
+    /** Two of three schedules with planned actions also change the failover interface. */
+    static boolean changesInterfaces(long seed) {
+        return hasMoves(seed) && seed % 3 != 1;
     }
 
     static int appliances(long seed, int members) {

@@ -90,6 +90,24 @@ class SimulationTest {
         assertThat(completed).isGreaterThanOrEqualTo(10);
     }
 
+    /** Shows that simulated address changes complete, and that a failover then succeeds. */
+    @Test
+    void addressChangeIsFollowedByAFailover() {
+        List<Action> story = List.of(
+                new Action(5_000, Action.Kind.CHANGE_INTERFACE, 0, 1, 2),
+                new Action(65_000, Action.Kind.POWER_CUT, 0, 1, 0),
+                new Action(75_000, Action.Kind.FAILOVER, 1, 0, 0),
+                new Action(125_000, Action.Kind.POWER_ON, 0, 1, 0));
+        int completed = 0;
+        for (long seed = World.FIRST_WITH_MOVES; seed < World.FIRST_WITH_MOVES + 20; seed++) {
+            Simulation.Result result = Simulation.run(new Core(), seed, 2, story);
+            assertThat(result.violation()).as("seed %d", seed).isEmpty();
+            String told = String.join("\n", result.story());
+            completed += told.contains("DONE interface changed") && told.contains("b OPENS") ? 1 : 0;
+        }
+        assertThat(completed).isGreaterThanOrEqualTo(10);
+    }
+
     private static void assertEverythingHolds(int schedules) {
         Tally tally = new Tally();
 

@@ -3,8 +3,6 @@ package sfo.ops.network;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.locks.ReentrantLock;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
@@ -51,7 +49,7 @@ final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
         Nic nic = definition.nics().get(appliance);
         if (nic == null) {
             throw new HostException("the group defines no NIC on appliance " + appliance + " for " + definition.slot()
-                    + "; recreate the group with a NIC for this appliance: sfo group destroy, sfo group create");
+                    + "; set one with the --nic option of: sfo group set");
         }
         return nic;
     }
@@ -218,15 +216,13 @@ final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
         if (wanted.mac().isPresent() && !link.mac().equals(wanted.mac().get().value())) {
             lines.add("link set" + on + " address " + wanted.mac().get());
         }
-        Set<String> has = new TreeSet<>();
-        for (Cidr address : link.given()) {
-            has.add(address.toString());
-            if (!wanted.addresses().contains(address)) {
-                lines.add("addr del " + address + on);
-            }
+        // Deleting one IPv4 address can delete others of its network, so all are replaced.
+        boolean replaces = !wanted.addresses().containsAll(link.given());
+        if (replaces) {
+            lines.add("addr flush" + on);
         }
         for (Cidr address : wanted.addresses()) {
-            if (!has.contains(address.toString())) {
+            if (replaces || !link.given().contains(address)) {
                 // its network's route comes when it opens
                 lines.add("addr add " + address + on + " noprefixroute"
                         + (address.isV6() ? " nodad" : address.prefix() < 31 ? " brd +" : ""));

@@ -111,8 +111,8 @@ final class FreeAddressAdapter implements Adapter<FreeAddress> {
             }
         });
         throw new HostException(text
-                + ". Remove the address from the host that uses it, or recreate the group with another address: sfo group destroy "
-                + resource.group() + ", sfo group create");
+                + ". Remove the address from the host that uses it, or choose another one with the --address option of: sfo group set "
+                + resource.group());
     }
 
     @Override

@@ -54,7 +54,7 @@ final class Nics {
                 links.stream().filter(Ip.Link::ethernet).map(Ip.Link::name).toList();
         throw new HostException("NIC " + device + " for " + slot + " does not exist on this appliance (available NICs: "
                 + (there.isEmpty() ? "none" : String.join(", ", there))
-                + "); install the NIC, or recreate the group on another NIC: sfo group destroy, sfo group create");
+                + "); install the NIC, or choose another one with the --nic option of: sfo group set");
     }
 
     private Survey look(Call call) throws HostException {

@@ -165,7 +165,7 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
                             .device();
                     throw new HostException("gateway " + asked.getKey().getHostAddress() + " is not responding to "
                             + asked.getValue().getHostAddress() + " on NIC " + nic
-                            + " of this appliance; check the cable, the switch port, the VLAN and whether the switch accepts a second MAC address, or recreate the group with another gateway: sfo group destroy "
+                            + " of this appliance; check the cable, the switch port, the VLAN and whether the switch accepts a second MAC address, or choose another gateway with the --gateway option of: sfo group set "
                             + resource.group());
                 }
             }

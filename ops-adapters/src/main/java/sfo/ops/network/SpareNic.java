@@ -59,8 +59,8 @@ final class SpareNic {
             if (use.isPresent()) {
                 throw new HostException(
                         "cannot move NIC " + device + " into network namespace " + group + ": " + use.get()
-                                + ". Free the NIC, or recreate the group with this NIC shared or with another NIC: sfo group destroy "
-                                + resource.group() + ", sfo group create");
+                                + ". Free the NIC, or share it or choose another one with the --nic option of: sfo group set "
+                                + resource.group());
             }
             free.apply(new FreeAddress(resource.group(), resource.definition(), resource.appliance()), call);
             ip.act(

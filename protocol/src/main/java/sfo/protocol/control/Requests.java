@@ -1,13 +1,16 @@
 package sfo.protocol.control;
 
+import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import sfo.protocol.model.AutoService;
+import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Domain;
 import sfo.protocol.model.Lease;
 import sfo.protocol.model.Mac;
 import sfo.protocol.model.Nic;
+import sfo.protocol.model.Route;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 
@@ -84,6 +87,23 @@ public final class Requests {
      * @param fewer witnesses that are to vote no more
      */
     public record TermsChange(String group, Optional<Optional<Lease>> lease, List<String> more, List<String> fewer) {}
+
+    /**
+     * New settings for one failover interface. Whatever is empty stays as it is.
+     *
+     * @param addresses replace all addresses
+     * @param gateways replace all gateways; an empty list removes them
+     * @param routes replace all routes; an empty list removes them
+     * @param nics by member, only those that change
+     */
+    public record InterfaceChange(
+            String group,
+            String slot,
+            List<Cidr> addresses,
+            Optional<List<InetAddress>> gateways,
+            Optional<List<Route>> routes,
+            Map<String, Nic> nics,
+            boolean dryRun) {}
 
     /**
      * Who is to be a member: one more, one less, or one in the place of another.

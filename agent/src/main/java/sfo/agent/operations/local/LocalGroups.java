@@ -70,6 +70,12 @@ final class LocalGroups implements GroupOperations {
     }
 
     @Override
+    public CompletionStage<Answer> changeInterface(
+            Requests.InterfaceChange change, Operator by, Consumer<Progress> progress) {
+        return new InterfaceChanges(part, access).change(change, by, progress);
+    }
+
+    @Override
     public CompletionStage<Answer> changeTerms(Requests.TermsChange change, Operator by, Consumer<Progress> progress) {
         String done = "the quorum settings of group " + change.group() + " were changed; see: sfo group show "
                 + change.group();

@@ -5,7 +5,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import sfo.agent.rules.definition.InterfaceRules;
 import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.saga.InterfaceRestart;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.agent.rules.saga.SagaRequest;
 import sfo.protocol.control.Answer;
@@ -174,6 +176,10 @@ final class DefinitionChange {
     }
 
     static void kept(DecisionContext t, GroupMessage.DefinitionKept m) {
+        if (InterfaceChange.isRunning(t)) {
+            InterfaceChange.kept(t, m);
+            return;
+        }
         if (t.operation.isEmpty()
                 || !(t.operation.get().stage() instanceof Operation.Stage.Collecting s)
                 || !(t.operation.get().what() instanceof OperatorRequest.Create c)) {
@@ -198,6 +204,10 @@ final class DefinitionChange {
     }
 
     static void collecting(DecisionContext t, Operation.Stage.Collecting s) {
+        if (InterfaceChange.isRunning(t)) {
+            InterfaceChange.collecting(t, s);
+            return;
+        }
         List<String> missing = t.others(s.offered()).stream()
                 .filter(m -> !s.kept().contains(m))
                 .toList();
@@ -258,6 +268,8 @@ final class DefinitionChange {
             OfflineChange.make(t, changed);
         } else if (same && QuorumChange.areTermsOf(c, t.definition())) {
             QuorumChange.settle(t); // it is on its way
+        } else if (InterfaceChange.addsAddress(t.definition(), changed)) {
+            InterfaceChange.begin(t, c, changed);
         } else if (changed.agreed().equals(t.definition().agreed())) {
             adjust(t, changed);
         } else {
@@ -292,7 +304,16 @@ final class DefinitionChange {
                     .filter(why -> !agreed)
                     .ifPresent(why -> t.store(n -> new GroupEvent.Overridden(n, why, t.now.wall())));
             t.finish(Answer.done(c.done()));
+        } else if (told.error().contains(InterfaceRestart.ROLLBACK_FAILED) && restartsInterface(t, s.to())) {
+            // A probe of the resources repairs the interface, and the definition then follows the saga.
+            ServiceMonitor.serverEnded(t);
+            t.finish(Answer.of(
+                    ExitCode.NEEDS_ATTENTION,
+                    "the change failed and clients may be unable to reach the group: " + told.error()
+                            + ". The agent keeps trying to restore the previous interface. To check, run: sfo status "
+                            + t.me.group()));
         } else {
+            InterfaceChange.withdraw(t);
             if (s.to().former().isEmpty()) {
                 QuorumChange.back(t);
             }
@@ -300,6 +321,13 @@ final class DefinitionChange {
                     ExitCode.ROLLED_BACK,
                     "the change was rolled back and the group is served as before: " + told.error()));
         }
+    }
+
+    private static boolean restartsInterface(DecisionContext t, GroupDefinition to) {
+        return InterfaceChange.isRunning(t)
+                || to.interfaces().stream()
+                        .anyMatch(slot -> InterfaceRestart.differs(
+                                InterfaceRules.slot(t.definition(), slot.slot()), slot, t.me.self()));
     }
 
     static Answer heldElsewhere(DecisionContext t) {
