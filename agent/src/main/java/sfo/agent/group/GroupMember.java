@@ -324,6 +324,8 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
         } else if (news instanceof Told.Adjusted adjusted) {
             return on(state, new Input.SagaAdjusted(saga, adjusted.id(), adjusted.error()));
         } else if (news instanceof Told.Looked looked) {
+            ActorRef<Command> self = context.getSelf();
+            sagas.show(saga, served -> self.tell(new In(new Input.SagaServes(saga, served))));
             return on(state, new Input.SagaLooked(saga, looked.broken()));
         } else if (news instanceof Told.Ended ended) {
             return on(state, new Input.SagaEnded(saga, ended.state()));

@@ -324,6 +324,12 @@ public final class FakeOperations
     }
 
     @Override
+    public CompletionStage<Answer> changeInterface(
+            Requests.InterfaceChange change, Requests.Operator by, Consumer<Progress> progress) {
+        return act(change.toString(), by);
+    }
+
+    @Override
     public CompletionStage<Answer> forgetPattern(String g, String pattern, Requests.Operator by) {
         return act("forget " + pattern + " of " + g, by);
     }

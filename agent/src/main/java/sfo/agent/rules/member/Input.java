@@ -81,6 +81,9 @@ public sealed interface Input {
     /** @param broken what is wrong with what is served */
     record SagaLooked(String saga, List<String> broken) implements Input {}
 
+    /** The state of the serving saga, after a probe of its resources. */
+    record SagaServes(String saga, SagaState state) implements Input {}
+
     record SagaEnded(String saga, SagaState state) implements Input {}
 
     /** The agent ended before this saga was stored: nothing was touched. */

@@ -89,6 +89,8 @@ public final class MemberRules {
             ServiceMonitor.serverEnded(t);
         } else if (input instanceof Input.SagaLooked in) {
             ServiceMonitor.looked(t, in);
+        } else if (input instanceof Input.SagaServes in) {
+            InterfaceChange.follow(t, in.saga(), in.state());
         } else if (input instanceof Input.SagaEnded in) {
             ResumeFlow.sagaEnded(t, in.saga(), in.state());
         } else if (input instanceof Input.SagaNeverOpened in) {
