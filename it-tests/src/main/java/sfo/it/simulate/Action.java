@@ -69,7 +69,9 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         MAINTENANCE_ON,
         MAINTENANCE_OFF,
         /** on whoever serves: another address or NIC; {@code number} says which */
-        CHANGE_INTERFACE
+        CHANGE_INTERFACE,
+        /** on the active appliance: every volume gets a larger size */
+        GROW
     }
 
     private static final Set<Kind> TYPED = Set.of(
@@ -86,7 +88,8 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
             Kind.ADOPT,
             Kind.MAINTENANCE_ON,
             Kind.MAINTENANCE_OFF,
-            Kind.CHANGE_INTERFACE);
+            Kind.CHANGE_INTERFACE,
+            Kind.GROW);
 
     /** How often each kind is drawn; what follows it soon, most of the time, makes stories of it. */
     private static final List<Kind> LOTS = lots();
@@ -350,6 +353,15 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
                                 all.add(new Action(strikes + 200 + random.nextInt(12_000), over, victim, other, 0)));
             }
         }
+        all.sort(Comparator.comparingLong(Action::at));
+        return List.copyOf(all);
+    }
+
+    /** The same with a volume that starts to grow just before one of the other events. */
+    static List<Action> withGrowth(Random random, List<Action> story) {
+        List<Action> all = new ArrayList<>(story);
+        long at = story.get(random.nextInt(story.size())).at() - random.nextInt(300);
+        all.add(new Action(Math.max(0, at), Kind.GROW, 0, 1, 0));
         all.sort(Comparator.comparingLong(Action::at));
         return List.copyOf(all);
     }

@@ -6,11 +6,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
+import sfo.agent.rules.definition.GrowthRules;
 import sfo.agent.rules.definition.InterfaceRules;
 import sfo.agent.rules.member.OperatorRequest;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.Cidr;
+import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Lease;
 import sfo.protocol.model.Nic;
 import sfo.protocol.model.Terms;
@@ -84,6 +87,9 @@ final class Simulation {
         }
         if (World.changesInterfaces(seed)) {
             more = Action.withInterfaceChanges(random, more, members);
+        }
+        if (World.hasMoves(seed) && seed % 3 == 1) {
+            more = Action.withGrowth(random, more);
         }
         if (World.typesInHaste(seed)) {
             more = Action.withHaste(new Random(~seed), more);
@@ -199,6 +205,7 @@ final class Simulation {
             case CHANGE_TERMS -> changeTerms(part.group, action.number());
             case CHANGE_MEMBERS -> changeMembers(part.group, World.name(action.other()), action.number());
             case CHANGE_INTERFACE -> changeInterface(part.group, action.number());
+            case GROW -> grow(part.group);
             case MOVE -> part.types(planned(group, Requests.Planned.Kind.MOVE, World.name(action.other())));
             case ADOPT ->
                 part.types(
@@ -231,6 +238,16 @@ final class Simulation {
                 .findFirst()
                 .ifPresent(
                         part -> part.types(new OperatorRequest.Change(d -> d.towards(wanted), "changed", Node.ROOT)));
+    }
+
+    private static void grow(Group group) {
+        UnaryOperator<GroupDefinition> larger = d -> d.volumes().stream()
+                .filter(volume -> !volume.bySnapshots())
+                .reduce(d, (grown, v) -> GrowthRules.withVolumeSize(grown, v.name(), 2 * v.bytes()), (x, y) -> y);
+        group.parts()
+                .filter(Part::isServing)
+                .findFirst()
+                .ifPresent(part -> part.types(new OperatorRequest.Change(larger, "grown", Node.ROOT)));
     }
 
     /** Another address, the active appliance's other NIC, or both. */

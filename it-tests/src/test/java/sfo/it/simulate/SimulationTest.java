@@ -67,6 +67,12 @@ class SimulationTest {
                 .isEmpty();
     }
 
+    /** The receiver of a move serves without its mirror and dies, while the giver's agent restarts. */
+    @Test
+    void aGiverDoesNotTakeAGroupBackWithoutTheReceiversWrites() {
+        assertThat(Simulation.run(new Core(), 1_000_002_371L).violation()).isEmpty();
+    }
+
     /** Shows that simulated moves complete; the invariants would also hold if every one were refused. */
     @Test
     void plannedActionsTakeAGroupAroundItsMembersAndHome() {

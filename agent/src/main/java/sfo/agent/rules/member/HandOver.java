@@ -33,6 +33,7 @@ public record HandOver(
      * @param ranOut whether the permit has, and lasts no longer for anybody who asks
      * @param votes who agrees that the permit is taken back, once its receiver was proved dead
      * @param movedBy who asked for the move; empty for an undo
+     * @param mayLackWrites whether the receiver may have been running after its mirror to this appliance ended
      */
     public record Giving(
             String saga,
@@ -44,25 +45,35 @@ public record HandOver(
             long deadline,
             boolean ranOut,
             Set<String> votes,
-            Optional<Operator> movedBy) {
+            Optional<Operator> movedBy,
+            boolean mayLackWrites) {
+        Giving withoutReplica() {
+            return new Giving(saga, to, claim, targets, permitted, nonce, deadline, ranOut, votes, movedBy, true);
+        }
+
         Giving ranOut(long newDeadline) {
-            return new Giving(saga, to, claim, targets, permitted, nonce, newDeadline, true, votes, movedBy);
+            return new Giving(
+                    saga, to, claim, targets, permitted, nonce, newDeadline, true, votes, movedBy, mayLackWrites);
         }
 
         Giving open(List<Target> at, long newDeadline) {
-            return new Giving(saga, to, claim, at, permitted, nonce, newDeadline, ranOut, votes, movedBy);
+            return new Giving(
+                    saga, to, claim, at, permitted, nonce, newDeadline, ranOut, votes, movedBy, mayLackWrites);
         }
 
         Giving asked(String by, long newDeadline) {
-            return new Giving(saga, to, claim, targets, permitted, by, newDeadline, ranOut, votes, movedBy);
+            return new Giving(
+                    saga, to, claim, targets, permitted, by, newDeadline, ranOut, votes, movedBy, mayLackWrites);
         }
 
         Giving permitted(long newDeadline) {
-            return new Giving(saga, to, claim, targets, true, nonce, newDeadline, ranOut, votes, movedBy);
+            return new Giving(
+                    saga, to, claim, targets, true, nonce, newDeadline, ranOut, votes, movedBy, mayLackWrites);
         }
 
         Giving votes(Set<String> those) {
-            return new Giving(saga, to, claim, targets, permitted, nonce, deadline, ranOut, those, movedBy);
+            return new Giving(
+                    saga, to, claim, targets, permitted, nonce, deadline, ranOut, those, movedBy, mayLackWrites);
         }
     }
 

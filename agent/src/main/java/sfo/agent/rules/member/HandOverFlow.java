@@ -19,6 +19,7 @@ import sfo.protocol.events.GroupEvent;
 import sfo.protocol.events.SagaEvent;
 import sfo.protocol.events.SagaEvent.Outcome;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.MirrorState;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.plan.Plan;
 
@@ -95,14 +96,16 @@ final class HandOverFlow {
                     runsOut(t, permit.validMillis()),
                     true, // it may have before the restart, and another one may have voted for taking it back
                     Set.of(),
-                    movedBy));
+                    movedBy,
+                    // It is unknown how long the receiver ran while this agent did not.
+                    t.definition().volumes().stream().anyMatch(v -> v.kind().hasReplica())));
             return;
         }
         // the same after a restart: a mirror may have recorded it already
         Claim offer = new Claim(t.state().claim().generation() + 1, to, GroupRules.offerId(in.saga(), to));
         long deadline = t.in(OPEN_TARGETS.plus(ANSWER));
         t.handOver = t.handOver.giving(
-                new Giving(in.saga(), to, offer, List.of(), false, "", deadline, false, Set.of(), movedBy));
+                new Giving(in.saga(), to, offer, List.of(), false, "", deadline, false, Set.of(), movedBy, false));
         t.act(new MemberEffect.OpenTargets(offer, t.definition().volumes()));
     }
 
@@ -197,11 +200,15 @@ final class HandOverFlow {
     static void proved(DecisionContext t, Input.Proved in) {
         t.handOver.giving().filter(g -> g.claim().equals(in.permit())).ifPresent(g -> {
             boolean first = g.votes().isEmpty();
-            if (in.dead()) {
+            boolean takesBack = in.dead() && !(g.mayLackWrites() && isDisconnected(t));
+            if (takesBack) {
                 agreed(t, g, t.me.self());
+            } else if (isDisconnected(t)) {
+                // If the receiver dies later, it may have acknowledged writes that this appliance lacks (I4).
+                t.handOver = t.handOver.giving(g.withoutReplica());
             }
             // the others have until the next proof to agree
-            if (t.handOver.giving().isPresent() && !(in.dead() && first)) {
+            if (t.handOver.giving().isPresent() && !(takesBack && first)) {
                 t.handOver = t.handOver.notKnown();
                 t.finish(Answer.of(
                         ExitCode.NEEDS_ATTENTION,
@@ -212,6 +219,15 @@ final class HandOverFlow {
                                 + " is powered off, run: sfo resolve " + t.me.group()));
             }
         });
+    }
+
+    private static boolean isDisconnected(DecisionContext t) {
+        return t.mirrors.stream()
+                .filter(mirror -> t.definition()
+                        .volume(mirror.volume())
+                        .filter(v -> v.kind().hasReplica())
+                        .isPresent())
+                .anyMatch(mirror -> mirror.sync() != MirrorState.Sync.REPLICATING);
     }
 
     /** What is claimed then takes what any claim does: of three, another one may confirm the receiver that is silent here. */
@@ -359,6 +375,9 @@ final class HandOverFlow {
                 ? "to learn whether " + handOver.giving().map(Giving::to).orElse("")
                         + " took over the group after the handover; if you have verified that it did not, run: sfo resolve "
                         + group
+                        + (handOver.giving().filter(Giving::mayLackWrites).isPresent()
+                                ? "; if it did, the writes that it accepted are missing here"
+                                : "")
                 : "";
     }
 }

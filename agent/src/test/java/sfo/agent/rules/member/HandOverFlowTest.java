@@ -25,6 +25,7 @@ import sfo.protocol.events.SagaEvent.Outcome;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Lease;
+import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Terms;
 import sfo.protocol.peer.GroupMessage;
@@ -246,6 +247,16 @@ class HandOverFlowTest {
         assertThat(b.memory.handOver().permit())
                 .as("until the higher claim is stored nobody is confirmed under it")
                 .isEqualTo(OFFER);
+    }
+
+    @Test
+    void aReceiverThatOutlivedItsMirrorIsNotReplacedWithoutAnOperator() {
+        OneMember b = giving();
+        b.on(new Input.Mirrors(List.of(Sample.side(MirrorState.Sync.LOST))));
+        b.at(17_000).tick().on(new Input.Proved(OFFER, false));
+        b.at(22_000).tick().on(new Input.Proved(OFFER, true));
+        assertThat(b.told("files-2")).isEmpty();
+        assertThat(b.waitsFor()).contains("sfo resolve files", "missing here");
     }
 
     /** A large pool takes longer to import than a permit lasts. */
