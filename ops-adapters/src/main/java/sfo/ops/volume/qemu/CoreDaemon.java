@@ -27,6 +27,9 @@ final class CoreDaemon {
     /** Node and export of the volume as it was at one instant. */
     static final String INSTANT = "instant";
 
+    /** The two names that a replaceable connection below {@link #REMOTE} takes in turn. */
+    private static final List<String> LINKS = List.of("link-0", "link-1");
+
     private static final String BACKING = "backing";
     private static final String IMAGE = "image";
     private static final String FILTER = "copy-before-write";
@@ -51,6 +54,10 @@ final class CoreDaemon {
     CoreDaemon(StorageDaemon daemon, DaemonKeys keys) {
         this.daemon = daemon;
         this.keys = keys;
+    }
+
+    DaemonKeys keys() {
+        return keys;
     }
 
     /** The command line of a daemon for this backing, which must exist and be unused. */
@@ -91,7 +98,11 @@ final class CoreDaemon {
     /** Takes writes from a primary, over TCP with TLS; each is on disk before it is acknowledged if {@code durable}. */
     void exportTcp(String address, int port, String name, boolean durable, Call call) throws HostException {
         Map<String, Object> at = Map.of("type", "inet", "data", Map.of("host", address, "port", String.valueOf(port)));
-        serve(Map.of("addr", at, "tls-creds", keys.readBy(daemon, "server", call)), TO_PRIMARY, name, durable, call);
+        keys.use(
+                daemon,
+                DaemonKeys.SERVER,
+                call,
+                tls -> serve(Map.of("addr", at, "tls-creds", tls), TO_PRIMARY, name, durable, call));
     }
 
     /** Takes the front's requests, over a Unix socket. */
@@ -163,11 +174,70 @@ final class CoreDaemon {
     /** Connects to the secondary's export; requests wait so many seconds for a broken link, and fail then. */
     void connectRemote(Target target, long wait, Call call) throws HostException {
         dropRemote(call);
+        // A connection that waits for ever outlives its certificate, and a job's target cannot be replaced.
+        boolean replaceable = wait == FOREVER_SECONDS;
+        keys.use(
+                daemon,
+                DaemonKeys.CLIENT,
+                call,
+                tls -> connect(replaceable ? LINKS.get(0) : REMOTE, target, wait, tls, call));
+        if (replaceable) {
+            daemon.execute(call, "blockdev-add", remoteOver(LINKS.get(0)));
+        }
+    }
+
+    /**
+     * Moves the running mirror to a new connection with the current keys. The old connection is closed only after the new
+     * one has taken over, so every write still reaches the replica.
+     *
+     * @return false while a snapshot image is being taken, which rearranges the same nodes
+     */
+    synchronized boolean reconnectRemote(Target target, Call call) throws HostException {
+        dropUnusedLinks(call);
+        Map<String, JsonNode> nodes = new LinkedHashMap<>();
+        nodes(call).forEach(node -> nodes.put(node.path("node-name").asText(), node));
+        JsonNode volume = nodes.get(NODE);
+        if (volume == null || nodes.containsKey(IMAGE)) {
+            return false;
+        }
+        if (LINKS.stream().noneMatch(nodes::containsKey)) {
+            throw new HostException("the link was set up by an earlier release and cannot be replaced while in use");
+        }
+        String next = LINKS.get(nodes.containsKey(LINKS.get(0)) ? 1 : 0);
+        // Reopening the volume too, unchanged, holds back client writes during the switch.
+        Map<String, Object> unchanged =
+                volume(BACKING, volume.path("image").path("virtual-size").asLong());
+        keys.use(daemon, DaemonKeys.CLIENT, call, tls -> {
+            connect(next, target, FOREVER_SECONDS, tls, call);
+            try {
+                daemon.execute(call, "blockdev-reopen", Map.of("options", List.of(unchanged, remoteOver(next))));
+            } finally {
+                dropUnusedLinks(call);
+            }
+        });
+        return true;
+    }
+
+    private static Map<String, Object> remoteOver(String link) {
+        return Map.of("driver", "raw", "node-name", REMOTE, "file", link);
+    }
+
+    private void dropUnusedLinks(Call call) throws HostException {
+        for (String link : LINKS) {
+            try {
+                drop(link, call);
+            } catch (Qmp.Refused inUse) {
+                // QEMU keeps the one below the mirror.
+            }
+        }
+    }
+
+    private void connect(String name, Target target, long wait, String tls, Call call) throws HostException {
         Map<String, Object> node = Map.of(
                 "driver",
                 "nbd",
                 "node-name",
-                REMOTE,
+                name,
                 "server",
                 Map.of("type", "inet", "host", target.host(), "port", String.valueOf(target.port())),
                 "export",
@@ -177,7 +247,7 @@ final class CoreDaemon {
                 "reconnect-delay",
                 wait,
                 "tls-creds",
-                keys.readBy(daemon, "client", call),
+                tls,
                 "tls-hostname",
                 Settings.Tls.MEMBER);
         try {
@@ -193,6 +263,9 @@ final class CoreDaemon {
 
     void dropRemote(Call call) throws HostException {
         drop(REMOTE, call);
+        for (String link : LINKS) {
+            drop(link, call);
+        }
     }
 
     private void drop(String name, Call call) throws HostException {
@@ -261,7 +334,7 @@ final class CoreDaemon {
      * Exports the volume as it is now: what is overwritten from now on goes into {@code image} first. Should that fail, or take
      * seconds, the export breaks, and no client's write does, as it would by a backup job.
      */
-    void holdInstant(Backing backing, Backing image, Call call) throws HostException {
+    synchronized void holdInstant(Backing backing, Backing image, Call call) throws HostException {
         Map<String, Object> file = new LinkedHashMap<>(Map.of("driver", "file", "node-name", IMAGE, "locking", "off"));
         file.putAll(Map.of("filename", image.path().toString(), "cache", Map.of("direct", image.isWrittenDirectly())));
         file.putAll(Map.of("discard", "unmap", "detect-zeroes", "unmap"));

@@ -1,8 +1,16 @@
 package sfo.ops.volume.qemu;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.Map;
 import sfo.config.load.Settings;
 import sfo.ops.api.Call;
@@ -15,6 +23,9 @@ import sfo.ops.api.HostException;
  * @param folder the directory in which a daemon finds the keys, as links with the names that QEMU expects
  */
 record DaemonKeys(Settings.Tls files, Path folder) {
+    static final String SERVER = "server";
+    static final String CLIENT = "client";
+
     private static final String OBJECT = "keys";
     /**
      * Within hours a mirror has sent so many records that TLS 1.3 changes its keys in mid-connection, which broke other
@@ -33,6 +44,75 @@ record DaemonKeys(Settings.Tls files, Path folder) {
             -----END DH PARAMETERS-----
             """;
 
+    /** What is set up with the keys: a server or a connection. */
+    interface Use {
+        /** @param keys the name by which the daemon's commands refer to them */
+        void with(String keys) throws HostException;
+    }
+
+    /**
+     * Has the daemon read the keys and use them, and then records which certificates it holds. QEMU cannot reload the
+     * keys of an existing server or connection.
+     */
+    void use(StorageDaemon daemon, String endpoint, Call call, Use use) throws HostException {
+        byte[] certificates = current();
+        use.with(readBy(daemon, endpoint, call));
+        recordHeld(endpoint, certificates);
+    }
+
+    /** Whether the daemon's server or connection has the certificates that are in the files now. */
+    boolean holdsCurrent(String endpoint) throws HostException {
+        return Files.exists(held(endpoint)) && Arrays.equals(read(held(endpoint)), current());
+    }
+
+    /** For a daemon that an earlier release set up, which kept no record. */
+    void assumeHeld(String endpoint) throws HostException {
+        if (!Files.exists(held(endpoint))) {
+            recordHeld(endpoint, current());
+        }
+    }
+
+    /** When the first of the daemon's certificates expires. */
+    Instant heldExpiry(String endpoint) throws HostException {
+        try (InputStream in = Files.newInputStream(held(endpoint))) {
+            return CertificateFactory.getInstance("X.509").generateCertificates(in).stream()
+                    .map(certificate ->
+                            ((X509Certificate) certificate).getNotAfter().toInstant())
+                    .min(Comparator.naturalOrder())
+                    .orElseThrow(() -> new CertificateException("the file is empty"));
+        } catch (IOException | CertificateException e) {
+            throw new HostException("cannot read " + held(endpoint) + ": " + e, e);
+        }
+    }
+
+    private Path held(String endpoint) {
+        return folder.resolve(endpoint + "-held.pem");
+    }
+
+    private void recordHeld(String endpoint, byte[] certificates) throws HostException {
+        try {
+            Files.write(held(endpoint), certificates);
+        } catch (IOException e) {
+            throw new HostException("cannot write " + held(endpoint) + ": " + e, e);
+        }
+    }
+
+    private byte[] current() throws HostException {
+        ByteArrayOutputStream both = new ByteArrayOutputStream();
+        both.writeBytes(read(files.certificate()));
+        both.write('\n');
+        both.writeBytes(read(files.authority()));
+        return both.toByteArray();
+    }
+
+    private static byte[] read(Path file) throws HostException {
+        try {
+            return Files.readAllBytes(file);
+        } catch (IOException e) {
+            throw new HostException("cannot read " + file + ": " + e, e);
+        }
+    }
+
     /**
      * Has the daemon read them, anew each time: they may have been replaced since.
      *
@@ -40,7 +120,7 @@ record DaemonKeys(Settings.Tls files, Path folder) {
      * @return the name by which its commands refer to them
      * @throws HostException naming the file that does not serve, and why: it has expired, or is not meant for this use
      */
-    String readBy(StorageDaemon daemon, String endpoint, Call call) throws HostException {
+    private String readBy(StorageDaemon daemon, String endpoint, Call call) throws HostException {
         Map<String, Path> links = Map.of(
                 "ca-cert.pem",
                 files.authority(),
@@ -80,6 +160,7 @@ record DaemonKeys(Settings.Tls files, Path folder) {
             }
             throw new HostException(
                     "this appliance's keys cannot be used for mirroring: " + why
+                            + "; if a certificate has expired, run: sfo cert renew"
                             + "; to create a matching set, run: sfo agent keys --out FOLDER APPLIANCE…",
                     e);
         }

@@ -82,7 +82,8 @@ final class Secondary {
                 && record.claim().equals(claim)
                 && record.target().isPresent()
                 && side.coreDaemon.running()
-                && side.core.servesPrimary(call);
+                && side.core.servesPrimary(call)
+                && side.core.keys().holdsCurrent(DaemonKeys.SERVER);
     }
 
     /**
@@ -155,7 +156,7 @@ final class Secondary {
      * With the policy BLOCK the primary's writes wait for this very export, and nothing was acknowledged without it: the
      * same session goes on. A primary whose writes do not wait refuses it; closing the target first ends the session.
      */
-    private static boolean mayWait(MirrorRecord before, Volume volume, Claim claim) {
+    static boolean mayWait(MirrorRecord before, Volume volume, Claim claim) {
         return volume.onLinkLoss() == Volume.LinkLoss.BLOCK
                 && before.role() == Role.SECONDARY
                 && before.claim().equals(claim)
