@@ -1,10 +1,13 @@
 package sfo.agent.boot;
 
+import akka.actor.BootstrapSetup;
 import akka.actor.PoisonPill;
+import akka.actor.setup.ActorSystemSetup;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.javadsl.Adapter;
 import akka.cluster.typed.Cluster;
+import akka.remote.artery.tcp.SSLEngineProviderSetup;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -15,6 +18,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,6 +42,7 @@ final class ActorSystems implements AutoCloseable {
     private static final long STUCK_MILLIS = 3000;
 
     private final Settings settings;
+    private final SSLContext tls;
     private final Supplier<Behavior<Void>> guardian;
     private final CountDownLatch ended = new CountDownLatch(1);
     /** Starts and ends actor systems, one at a time. */
@@ -55,8 +60,9 @@ final class ActorSystems implements AutoCloseable {
     private volatile boolean asked;
 
     /** @param guardian of the next one */
-    ActorSystems(Settings settings, Supplier<Behavior<Void>> guardian) {
+    ActorSystems(Settings settings, SSLContext tls, Supplier<Behavior<Void>> guardian) {
         this.settings = settings;
+        this.tls = tls;
         this.guardian = guardian;
     }
 
@@ -65,7 +71,10 @@ final class ActorSystems implements AutoCloseable {
         cluster = Optional.empty();
         members = List.of();
         asked = false;
-        ActorSystem<Void> started = ActorSystem.create(guardian.get(), "sfo", AkkaSettings.of(settings));
+        ActorSystemSetup setup = ActorSystemSetup.create(
+                BootstrapSetup.create(AkkaSettings.of(settings)),
+                SSLEngineProviderSetup.create(owner -> new ArteryTls(tls)));
+        ActorSystem<Void> started = ActorSystem.create(guardian.get(), "sfo", setup);
         uid = Cluster.get(started).selfMember().uniqueAddress().longUid();
         system = started;
         onLifecycle(ActorSystems::boundSilence, 0);

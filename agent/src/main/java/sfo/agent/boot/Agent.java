@@ -31,7 +31,7 @@ import sfo.agent.runtime.Part;
 import sfo.agent.startup.BootIdentity;
 import sfo.agent.startup.DataDirectory;
 import sfo.agent.startup.StartRefused;
-import sfo.agent.tls.Tls;
+import sfo.agent.tls.Credentials;
 import sfo.config.load.Settings;
 import sfo.protocol.control.Views;
 import sfo.protocol.peer.Hello;
@@ -41,6 +41,7 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
     private static final Logger log = LoggerFactory.getLogger(Agent.class);
 
     private final PeerRegistry registry;
+    private final Credentials credentials;
     private final Settings settings;
     private final List<Part> parts;
     private final String bootIdentity = BootIdentity.read();
@@ -61,11 +62,11 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
      */
     public static Agent start(PeerRegistry registry, List<Part> parts) {
         Settings settings = registry.settings();
-        Tls.check(settings.tls(), settings.appliance());
+        Credentials credentials = Credentials.load(settings.tls(), settings.appliance());
         DataDirectory data = DataDirectory.open(settings.data());
         try {
             Optional<JournalRepair> repair = Journal.check(settings.data(), settings.appliance(), settings.witness());
-            Agent agent = new Agent(registry, parts, data, repair);
+            Agent agent = new Agent(registry, credentials, parts, data, repair);
             agent.open();
             return agent;
         } catch (StartRefused e) {
@@ -74,15 +75,21 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
         }
     }
 
-    private Agent(PeerRegistry registry, List<Part> parts, DataDirectory data, Optional<JournalRepair> journalRepair) {
+    private Agent(
+            PeerRegistry registry,
+            Credentials credentials,
+            List<Part> parts,
+            DataDirectory data,
+            Optional<JournalRepair> journalRepair) {
         this.registry = registry;
+        this.credentials = credentials;
         this.settings = registry.settings();
         this.parts = List.copyOf(parts);
         this.data = data;
         this.journalRepair = journalRepair;
-        systems = new ActorSystems(settings, this::guardian);
+        SSLContext tls = credentials.context();
+        systems = new ActorSystems(settings, tls, this::guardian);
         peers = new PeerMessenger(settings.peers(), this::system);
-        SSLContext tls = Tls.context(settings.tls());
         Settings.Endpoint at = settings.endpoint();
         try {
             helloServer = HelloServer.start(at.host(), at.helloPort(), tls, this::self);
@@ -198,6 +205,11 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
     @Override
     public Settings settings() {
         return settings;
+    }
+
+    @Override
+    public Credentials credentials() {
+        return credentials;
     }
 
     @Override

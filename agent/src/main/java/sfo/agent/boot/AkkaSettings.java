@@ -14,9 +14,6 @@ final class AkkaSettings {
         Map<String, Object> runtime = new HashMap<>();
         runtime.put("host", settings.endpoint().host());
         runtime.put("port", settings.endpoint().port());
-        runtime.put("key", settings.tls().key().toString());
-        runtime.put("certificate", settings.tls().certificate().toString());
-        runtime.put("authority", settings.tls().authority().toString());
         runtime.put("journal", settings.data().resolve("journal").toString());
         return ConfigFactory.load(ConfigFactory.parseMap(Map.of("sfo-runtime", runtime), "settings")
                 .withFallback(ConfigFactory.parseResources("application.conf")));

@@ -2,27 +2,30 @@ package sfo.agent.boot;
 
 import akka.actor.typed.javadsl.ActorContext;
 import java.time.Clock;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import sfo.agent.join.JoinService;
+import sfo.agent.join.Renewals;
 import sfo.agent.membership.Introductions;
 import sfo.agent.membership.PeerEndpoint;
 import sfo.agent.runtime.AgentContext;
 import sfo.agent.runtime.Part;
 import sfo.config.load.Settings;
 
-/** Lets appliances join: exchanges introductions with the peers and, where the CA's key is, redeems tokens. */
+/** Exchanges introductions with the peers and, where the CA's key is, redeems tokens and renews certificates. */
 final class JoinPart implements Part {
-    private List<PeerEndpoint<?>> endpoints = List.of();
+    private final List<PeerEndpoint<?>> endpoints = new ArrayList<>();
     private Optional<JoinService> service = Optional.empty();
 
     @Override
     public void open(AgentContext agent) {
+        endpoints.add(new Renewals(agent.settings(), agent.helloClient()).endpoint());
         Settings.Joining joining = agent.settings().joining();
         if (joining.peersFile().isPresent()) {
             Introductions introductions = new Introductions(agent.peerRegistry(), agent.helloClient());
             agent.hellos().add(introductions::sighted);
-            endpoints = List.of(introductions.endpoint());
+            endpoints.add(introductions.endpoint());
         }
         if (joining.authorityKey().isPresent()) {
             service = Optional.of(JoinService.start(agent.peerRegistry(), Clock.systemUTC()));

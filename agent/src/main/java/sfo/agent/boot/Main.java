@@ -85,8 +85,25 @@ public final class Main implements Runnable {
             footer = {"", "Example: sfo agent keys --out /root/sfo-keys a b"})
     void keys(
             @Option(names = "--out", paramLabel = "DIR", required = true, description = "Output directory.") Path out,
+            @Option(
+                            names = "--renew",
+                            description =
+                                    "Renew ca.crt and the appliances' certificates in DIR, even if they have expired. Needs ca.key, but no appliance's key.")
+                    boolean renew,
             @Parameters(paramLabel = "APPLIANCE", arity = "1..*", description = "Appliance names.")
                     List<String> appliances) {
+        if (renew) {
+            Keys.renew(out, appliances);
+            for (String appliance : appliances) {
+                log.info(
+                        "copy {}.crt and ca.crt from {} to appliance {}; if its agent is running, there run: sfo cert renew --from {}.crt --authority ca.crt",
+                        appliance,
+                        out,
+                        appliance,
+                        appliance);
+            }
+            return;
+        }
         Keys.make(out, appliances);
         for (String appliance : appliances) {
             log.info("copy {}.key, {}.crt and ca.crt from {} to appliance {}", appliance, appliance, out, appliance);

@@ -21,6 +21,8 @@ public interface Operations {
 
     TokenOperations tokens();
 
+    CertificateOperations certificates();
+
     ShareOperations shares();
 
     TargetOperations targets();

@@ -11,6 +11,7 @@ import sfo.agent.membership.HelloWatch;
 import sfo.agent.membership.Membership;
 import sfo.agent.membership.PeerMessenger;
 import sfo.agent.membership.PeerRegistry;
+import sfo.agent.tls.Credentials;
 import sfo.config.load.Settings;
 import sfo.protocol.control.Views;
 
@@ -20,6 +21,9 @@ public interface AgentContext {
     Settings settings();
 
     PeerRegistry peerRegistry();
+
+    /** The TLS certificates in use, and when they expire. */
+    Credentials credentials();
 
     String version();
 

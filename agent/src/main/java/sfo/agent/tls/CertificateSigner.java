@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.PublicKey;
-import java.security.cert.X509Certificate;
 import java.security.interfaces.RSAPublicKey;
 import java.security.spec.X509EncodedKeySpec;
 import java.time.Duration;
@@ -29,6 +28,9 @@ public final class CertificateSigner {
     private static final Duration LIMIT = Duration.ofSeconds(18);
     private static final int LEAST_BITS = 2048;
 
+    /** Both are Base64 of a DER encoding. */
+    public record Renewed(String certificate, String authority) {}
+
     private CertificateSigner() {}
 
     /**
@@ -37,6 +39,12 @@ public final class CertificateSigner {
      * @throws Invalid unless it is an RSA key of at least 2048 bits
      */
     public static String sign(Path authorityKey, Path authority, String appliance, String publicKey)
+            throws HostException {
+        return renew(authorityKey, authority, appliance, publicKey).certificate();
+    }
+
+    /** As {@link #sign}, and also extends the CA's certificate. Changes no file. */
+    public static Renewed renew(Path authorityKey, Path authority, String appliance, String publicKey)
             throws HostException {
         parse(publicKey);
         List<String> argv = List.of(
@@ -51,10 +59,10 @@ public final class CertificateSigner {
                 authorityKey.toString(),
                 authority.toString(),
                 appliance);
-        // The JVM may print warnings before the certificate.
+        // The JVM may print warnings before the certificates.
         List<String> lines =
                 new Exec().need(Call.within(LIMIT), argv, publicKey).lines().toList();
-        return lines.get(lines.size() - 1);
+        return new Renewed(lines.get(lines.size() - 2), lines.get(lines.size() - 1));
     }
 
     /** Adds the directory {@code keys} beside the agent's libraries. */
@@ -86,7 +94,8 @@ public final class CertificateSigner {
     /** The arguments are the CA's key, its certificate and the appliance. The public key is on standard input. */
     public static void main(String[] args) throws IOException, GeneralSecurityException {
         PublicKey key = parse(new String(System.in.readAllBytes(), StandardCharsets.US_ASCII));
-        X509Certificate certificate = Keys.certify(Path.of(args[0]), Path.of(args[1]), args[2], key);
-        System.out.println(Base64.getEncoder().encodeToString(certificate.getEncoded()));
+        Certificates signed = Keys.certify(Path.of(args[0]), Path.of(args[1]), args[2], key);
+        System.out.println(Base64.getEncoder().encodeToString(signed.own().getEncoded()));
+        System.out.println(Base64.getEncoder().encodeToString(signed.authority().getEncoded()));
     }
 }

@@ -18,7 +18,10 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Date;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
@@ -28,8 +31,10 @@ import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
 import org.bouncycastle.cert.CertIOException;
+import org.bouncycastle.cert.X509CertificateHolder;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateHolder;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
@@ -79,6 +84,54 @@ public final class Keys {
         }
     }
 
+    /**
+     * Renews {@code ca.crt} and each {@code NAME.crt}, expired or not, for the same keys. It needs {@code ca.key} but
+     * no appliance's private key. The previous certificates are kept as {@code FILE.old}.
+     *
+     * @throws StartRefused if a file is missing or was not signed by this CA; nothing is written then
+     */
+    public static void renew(Path folder, List<String> appliances) {
+        appliances.forEach(Keys::checkName);
+        Path authorityKey = folder.resolve("ca.key");
+        Path authorityFile = folder.resolve("ca.crt");
+        try {
+            X509Certificate previous = Certificates.read(authorityFile);
+            Tls.checkAuthorityKey(authorityKey, authorityFile);
+            Authority authority = new Authority(Pem.key(authorityKey), previous);
+            Map<String, X509Certificate> members = new LinkedHashMap<>();
+            for (String appliance : appliances) {
+                members.put(appliance, issued(folder.resolve(appliance + ".crt"), appliance, previous));
+            }
+            CertificateFile.replace(authorityFile, previous, extended(authority));
+            for (Map.Entry<String, X509Certificate> old : members.entrySet()) {
+                CertificateFile.replace(
+                        folder.resolve(old.getKey() + ".crt"),
+                        old.getValue(),
+                        member(authority, old.getKey(), old.getValue().getPublicKey()));
+            }
+        } catch (IOException | GeneralSecurityException | OperatorCreationException | CertificateRefused e) {
+            throw new StartRefused("cannot renew the certificates in " + folder + ": " + e.getMessage(), e);
+        }
+    }
+
+    private static X509Certificate issued(Path file, String appliance, X509Certificate authority)
+            throws CertificateRefused {
+        if (!Files.exists(file)) {
+            throw new CertificateRefused(file + " does not exist; copy it there from appliance " + appliance);
+        }
+        X509Certificate certificate = Certificates.read(file);
+        try {
+            certificate.verify(authority.getPublicKey());
+        } catch (GeneralSecurityException e) {
+            throw new CertificateRefused(file + " was not signed by this CA", e);
+        }
+        if (!Tls.commonName(certificate).equals(appliance)) {
+            throw new CertificateRefused(file + " is the certificate of \"" + Tls.commonName(certificate)
+                    + "\", expected \"" + appliance + "\"");
+        }
+        return certificate;
+    }
+
     /** @throws Invalid unless an appliance's files can have this name */
     public static String checkName(String name) {
         if (Names.appliance("appliance", name).equalsIgnoreCase("ca")) {
@@ -98,15 +151,40 @@ public final class Keys {
         write(file, "CERTIFICATE", der);
     }
 
-    /** A member certificate for a key that was made elsewhere. */
-    static X509Certificate certify(Path authorityKey, Path authorityCertificate, String appliance, PublicKey key)
+    /** A member certificate for a key that was made elsewhere, and the CA's certificate with a new validity period. */
+    static Certificates certify(Path authorityKey, Path authorityCertificate, String appliance, PublicKey key)
             throws IOException, GeneralSecurityException {
         try {
             Authority authority = new Authority(Pem.key(authorityKey), Pem.certificate(authorityCertificate));
-            return member(authority, Names.appliance("appliance", appliance), key);
+            return new Certificates(
+                    member(authority, Names.appliance("appliance", appliance), key), extended(authority));
         } catch (OperatorCreationException e) {
             throw new GeneralSecurityException("cannot sign with " + authorityKey, e);
         }
+    }
+
+    /**
+     * With the same subject and key, it verifies everything that the previous certificate did. An intermediate CA's
+     * certificate is returned unchanged, because only its parent can extend it.
+     */
+    private static X509Certificate extended(Authority authority)
+            throws CertIOException, GeneralSecurityException, OperatorCreationException {
+        X509CertificateHolder previous = new JcaX509CertificateHolder(authority.certificate());
+        if (!previous.getSubject().equals(previous.getIssuer())) {
+            return authority.certificate();
+        }
+        X509v3CertificateBuilder builder = builder(
+                previous.getSubject(),
+                previous.getSubject(),
+                authority.certificate().getPublicKey());
+        for (ASN1ObjectIdentifier oid :
+                previous.hasExtensions() ? previous.getExtensions().getExtensionOIDs() : new ASN1ObjectIdentifier[0]) {
+            // That one may name the previous serial number.
+            if (!Extension.authorityKeyIdentifier.equals(oid)) {
+                builder.addExtension(previous.getExtension(oid));
+            }
+        }
+        return sign(builder, authority.key());
     }
 
     private record Authority(PrivateKey key, X509Certificate certificate) {}

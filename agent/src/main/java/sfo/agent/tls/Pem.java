@@ -1,5 +1,6 @@
 package sfo.agent.tls;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -52,6 +53,27 @@ final class Pem {
         } catch (CertificateException e) {
             throw new IOException(
                     file + ": expected a certificate (-----BEGIN CERTIFICATE-----): " + e.getMessage(), e);
+        }
+    }
+
+    /** @param base64 of a certificate's DER encoding */
+    static X509Certificate decode(String base64) throws IOException {
+        try {
+            return (X509Certificate) CertificateFactory.getInstance("X.509")
+                    .generateCertificate(
+                            new ByteArrayInputStream(Base64.getDecoder().decode(base64)));
+        } catch (CertificateException | IllegalArgumentException e) {
+            throw new IOException("expected a certificate: " + e.getMessage(), e);
+        }
+    }
+
+    static String text(X509Certificate certificate) throws IOException {
+        try {
+            return "-----BEGIN CERTIFICATE-----\n"
+                    + Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(certificate.getEncoded())
+                    + "\n-----END CERTIFICATE-----\n";
+        } catch (CertificateException e) {
+            throw new IOException("cannot encode the certificate: " + e.getMessage(), e);
         }
     }
 }

@@ -51,8 +51,8 @@ public final class Tls {
         if (!belongTogether(key, certificate)) {
             throw new StartRefused(files.certificate() + " is not the certificate of the key in " + files.key() + MEND);
         }
-        inDate(files.authority(), authority);
-        inDate(files.certificate(), certificate);
+        inDate(files.authority(), authority, appliance);
+        inDate(files.certificate(), certificate, appliance);
         try {
             certificate.verify(authority.getPublicKey());
         } catch (GeneralSecurityException e) {
@@ -78,24 +78,30 @@ public final class Tls {
 
     private static SSLContext context(Settings.Tls files, boolean sendAuthority) {
         try {
-            X509Certificate certificate = Pem.certificate(files.certificate());
-            X509Certificate authority = Pem.certificate(files.authority());
-            KeyStore own = store();
-            own.setKeyEntry(
-                    "own",
+            return context(
                     Pem.key(files.key()),
-                    new char[0],
-                    sendAuthority
-                            ? new X509Certificate[] {certificate, authority}
-                            : new X509Certificate[] {certificate});
-            KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-            keys.init(own, new char[0]);
-            SSLContext context = SSLContext.getInstance("TLSv1.3");
-            context.init(keys.getKeyManagers(), new TrustManager[] {new Members(trusting(authority))}, null);
-            return context;
+                    new Certificates(Pem.certificate(files.certificate()), Pem.certificate(files.authority())),
+                    sendAuthority);
         } catch (IOException | GeneralSecurityException e) {
             throw new StartRefused("cannot use the keys in " + files + ": " + e.getMessage(), e);
         }
+    }
+
+    static SSLContext context(PrivateKey key, Certificates certificates, boolean sendAuthority)
+            throws IOException, GeneralSecurityException {
+        KeyStore own = store();
+        own.setKeyEntry(
+                "own",
+                key,
+                new char[0],
+                sendAuthority
+                        ? new X509Certificate[] {certificates.own(), certificates.authority()}
+                        : new X509Certificate[] {certificates.own()});
+        KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+        keys.init(own, new char[0]);
+        SSLContext context = SSLContext.getInstance("TLSv1.3");
+        context.init(keys.getKeyManagers(), new TrustManager[] {new Members(trusting(certificates.authority()))}, null);
+        return context;
     }
 
     /** For the join port, whose clients know only the CA's fingerprint. */
@@ -165,7 +171,7 @@ public final class Tls {
         }
     }
 
-    private static boolean belongTogether(PrivateKey key, X509Certificate certificate) {
+    static boolean belongTogether(PrivateKey key, X509Certificate certificate) {
         try {
             byte[] text = "do these belong together?".getBytes(java.nio.charset.StandardCharsets.UTF_8);
             Signature signature = Signature.getInstance("SHA256withRSA");
@@ -180,7 +186,7 @@ public final class Tls {
         }
     }
 
-    private static void inDate(Path file, X509Certificate certificate) {
+    private static void inDate(Path file, X509Certificate certificate, String appliance) {
         try {
             certificate.checkValidity();
         } catch (CertificateNotYetValidException e) {
@@ -190,11 +196,14 @@ public final class Tls {
                     e);
         } catch (CertificateException e) {
             throw new StartRefused(
-                    file + " expired on " + certificate.getNotAfter().toInstant() + ": move it away" + MEND, e);
+                    file + " expired on " + certificate.getNotAfter().toInstant() + "; to renew it, put " + appliance
+                            + ".crt into the directory that has ca.key and ca.crt, and there run: sfo agent keys --renew --out DIR "
+                            + appliance + "; then copy " + appliance + ".crt and ca.crt back to this appliance",
+                    e);
         }
     }
 
-    private static boolean isMember(X509Certificate certificate) {
+    static boolean isMember(X509Certificate certificate) {
         try {
             Collection<List<?>> names = certificate.getSubjectAlternativeNames();
             return names != null && names.stream().anyMatch(name -> Settings.Tls.MEMBER.equals(name.get(1)));

@@ -31,8 +31,6 @@ class AkkaSettingsTest {
         assertThat(artery.getString("canonical.hostname")).isEqualTo("127.0.0.9");
         assertThat(artery.getInt("canonical.port")).isEqualTo(1234);
         assertThat(artery.getString("transport")).isEqualTo("tls-tcp");
-        assertThat(artery.getString("ssl.rotating-keys-engine.key-file")).isEqualTo("/k");
-        assertThat(artery.getString("ssl.rotating-keys-engine.protocol")).isEqualTo("TLSv1.3");
         assertThat(akka.getString("persistence.journal.leveldb.dir")).isEqualTo("/d/journal");
     }
 

@@ -796,6 +796,8 @@ class CommandRunnerTest {
             Map.entry("backup restore", "g1 a 16"),
             Map.entry("checkpoint show", "g1"),
             Map.entry("plugin install", "Xfs"),
+            Map.entry("cert show", ""),
+            Map.entry("cert renew", ""),
             Map.entry("token create", ""),
             Map.entry("token revoke", ""),
             Map.entry("switch group", "g1 status"),
@@ -835,6 +837,7 @@ class CommandRunnerTest {
             "checkpoint",
             "plugin",
             "switch",
+            "cert",
             "token");
 
     static Stream<String> everyVerbThatEnds() {

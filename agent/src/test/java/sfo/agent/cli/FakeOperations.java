@@ -15,6 +15,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import sfo.agent.operations.ApplianceOperations;
 import sfo.agent.operations.BackupOperations;
+import sfo.agent.operations.CertificateOperations;
 import sfo.agent.operations.FailoverOperations;
 import sfo.agent.operations.GroupOperations;
 import sfo.agent.operations.MoveOperations;
@@ -69,6 +70,7 @@ public final class FakeOperations
 
     public final List<Requests.Operator> operators = new CopyOnWriteArrayList<>();
     public final List<Views.GroupView> groups = new CopyOnWriteArrayList<>(List.of(view(G1, "a")));
+    volatile CertificateOperations certificates = new FakeCertificates();
     final List<Progress> progress = new ArrayList<>();
     volatile List<Views.ServiceView> services = List.of(new Views.ServiceView(
             "g1",
@@ -448,6 +450,11 @@ public final class FakeOperations
     @Override
     public TokenOperations tokens() {
         return new FakeTokens();
+    }
+
+    @Override
+    public CertificateOperations certificates() {
+        return certificates;
     }
 
     @Override

@@ -48,7 +48,7 @@ public enum SettingsKey {
             Area.APPLIANCE,
             "join.authority-key",
             "Unset",
-            "The CA's private key. Only an appliance that has it issues join tokens"),
+            "The CA's private key. Only an appliance that has it issues join tokens and renews certificates"),
     JOIN_PORT(Area.APPLIANCE, "join.port", "`7803`", "The port on which that appliance listens while a token is valid"),
     PEERS_APPLIANCE(Area.PEERS, "peers.appliance", "Required", "The peer's name"),
     PEERS_HOST(Area.PEERS, "peers.host", "Required", "The peer's `endpoint.host`"),

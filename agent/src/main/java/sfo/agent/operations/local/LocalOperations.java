@@ -3,8 +3,10 @@ package sfo.agent.operations.local;
 import java.util.Optional;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.join.JoinService;
+import sfo.agent.join.Renewals;
 import sfo.agent.operations.ApplianceOperations;
 import sfo.agent.operations.BackupOperations;
+import sfo.agent.operations.CertificateOperations;
 import sfo.agent.operations.FailoverOperations;
 import sfo.agent.operations.GroupOperations;
 import sfo.agent.operations.MoveOperations;
@@ -28,6 +30,7 @@ public record LocalOperations(
         PackageOperations packages,
         PeerOperations peers,
         TokenOperations tokens,
+        CertificateOperations certificates,
         ShareOperations shares,
         TargetOperations targets,
         ServiceOperations services,
@@ -49,6 +52,11 @@ public record LocalOperations(
                 LocalPackages.of(agent.settings(), appliance),
                 new LocalPeers(access.self(), agent.settings().peers(), agent.helloClient()),
                 new LocalTokens(join),
+                new LocalCertificates(
+                        agent.settings(),
+                        agent.credentials(),
+                        new Renewals(agent.settings(), agent.helloClient()),
+                        join),
                 shares,
                 new LocalTargets(part, access),
                 new LocalServices(part, access, appliance),

@@ -1,0 +1,104 @@
+package sfo.agent.join;
+
+import java.io.IOException;
+import java.net.ConnectException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.agent.membership.HelloClient;
+import sfo.agent.membership.PeerEndpoint;
+import sfo.agent.tls.CertificateRefused;
+import sfo.agent.tls.CertificateSigner;
+import sfo.agent.tls.Certificates;
+import sfo.agent.tls.Tls;
+import sfo.config.load.Settings;
+import sfo.ops.api.HostException;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.peer.RenewalRequest;
+
+/** Obtains renewed certificates from whichever appliance has the CA's key, and issues them if this one has it. */
+public final class Renewals {
+    private static final Logger log = LoggerFactory.getLogger(Renewals.class);
+
+    /** @param issuer the appliance that signed them */
+    public record Issued(String issuer, Certificates certificates) {}
+
+    private final Settings settings;
+    private final HelloClient client;
+
+    public Renewals(Settings settings, HelloClient client) {
+        this.settings = settings;
+        this.client = client;
+    }
+
+    /** Blocks for some seconds, and installs nothing. */
+    public Issued obtain(Certificates current) throws CertificateRefused {
+        RenewalRequest request = new RenewalRequest(
+                Base64.getEncoder().encodeToString(current.own().getPublicKey().getEncoded()));
+        RenewalRequest.Reply own = sign(settings.appliance(), request);
+        Map<String, CompletableFuture<RenewalRequest.Reply>> replies = new LinkedHashMap<>();
+        replies.put(settings.appliance(), CompletableFuture.completedFuture(own));
+        if (!own.refusal().isEmpty()) {
+            settings.peers().forEach(peer -> replies.put(peer.appliance(), ask(peer, request)));
+        }
+        List<String> refusals = new ArrayList<>();
+        for (Map.Entry<String, CompletableFuture<RenewalRequest.Reply>> entry : replies.entrySet()) {
+            RenewalRequest.Reply reply = entry.getValue().join();
+            if (reply.refusal().isEmpty()) {
+                return new Issued(entry.getKey(), Certificates.decode(reply.certificate(), reply.authority()));
+            }
+            refusals.add(entry.getKey() + ": " + reply.refusal());
+        }
+        throw new CertificateRefused("no appliance could sign it\n" + String.join("\n", refusals));
+    }
+
+    private CompletableFuture<RenewalRequest.Reply> ask(Settings.Peer peer, RenewalRequest request) {
+        return client.post(peer, RenewalRequest.PATH, request, RenewalRequest.Reply.class)
+                .exceptionally(error ->
+                        RenewalRequest.Reply.refused(describe(Objects.requireNonNullElse(error.getCause(), error))));
+    }
+
+    private static String describe(Throwable cause) {
+        if (cause instanceof PeerEndpoint.Unknown) {
+            return "runs an older release that cannot renew certificates; upgrade it";
+        }
+        return cause instanceof ConnectException ? "cannot connect to its agent" : "no answer (" + cause + ")";
+    }
+
+    public PeerEndpoint<RenewalRequest> endpoint() {
+        return new PeerEndpoint<>(RenewalRequest.PATH, RenewalRequest.class, this::answer);
+    }
+
+    private RenewalRequest.Reply answer(String caller, RenewalRequest request) {
+        if (settings.peers().stream().noneMatch(peer -> peer.appliance().equals(caller))) {
+            log.warn("refused to renew the certificate of {}, which is not a peer", caller);
+            return RenewalRequest.Reply.refused("does not know " + caller + " as a peer");
+        }
+        return sign(caller, request);
+    }
+
+    private RenewalRequest.Reply sign(String appliance, RenewalRequest request) {
+        Optional<Path> key = settings.joining().authorityKey();
+        if (key.isEmpty()) {
+            return RenewalRequest.Reply.refused("does not have the CA's key (join.authority-key is not set)");
+        }
+        try {
+            Tls.checkAuthorityKey(key.get(), settings.tls().authority());
+            CertificateSigner.Renewed renewed =
+                    CertificateSigner.renew(key.get(), settings.tls().authority(), appliance, request.publicKey());
+            log.info("issued a renewed certificate to {}", appliance);
+            return new RenewalRequest.Reply(renewed.certificate(), renewed.authority(), "");
+        } catch (IOException | HostException | Invalid e) {
+            log.warn("cannot renew the certificate of {}: {}", appliance, e.getMessage());
+            return RenewalRequest.Reply.refused(Objects.requireNonNullElse(e.getMessage(), e.toString()));
+        }
+    }
+}

@@ -1,0 +1,29 @@
+package sfo.agent.tls;
+
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+
+/** An appliance's certificate and that of its CA. */
+public record Certificates(X509Certificate own, X509Certificate authority) {
+    /** Both arguments are Base64 of a DER encoding. */
+    public static Certificates decode(String own, String authority) throws CertificateRefused {
+        try {
+            return new Certificates(Pem.decode(own), Pem.decode(authority));
+        } catch (IOException e) {
+            throw new CertificateRefused("the issuer's answer is malformed: " + e.getMessage(), e);
+        }
+    }
+
+    /** Reads the first certificate in a PEM file. */
+    public static X509Certificate read(Path file) throws CertificateRefused {
+        try {
+            return Pem.certificate(file);
+        } catch (NoSuchFileException e) {
+            throw new CertificateRefused(file + " does not exist", e);
+        } catch (IOException e) {
+            throw new CertificateRefused("cannot read " + file + ": " + e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,100 @@
+package sfo.agent.tls;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.PrivateKey;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import javax.net.ssl.SSLContext;
+import sfo.agent.startup.StartRefused;
+import sfo.config.load.Settings;
+
+/** The certificates that a running agent uses for new connections. Thread-safe. */
+public final class Credentials {
+    private record Loaded(Certificates certificates, SSLContext context) {}
+
+    private final Settings.Tls files;
+    private final String appliance;
+    private volatile Loaded loaded;
+
+    private Credentials(Settings.Tls files, String appliance, Loaded loaded) {
+        this.files = files;
+        this.appliance = appliance;
+        this.loaded = loaded;
+    }
+
+    /** @throws StartRefused as {@link Tls#check} does */
+    public static Credentials load(Settings.Tls files, String appliance) {
+        Tls.check(files, appliance);
+        try {
+            Certificates certificates =
+                    new Certificates(Pem.certificate(files.certificate()), Pem.certificate(files.authority()));
+            SSLContext context = Tls.context(Pem.key(files.key()), certificates, false);
+            return new Credentials(files, appliance, new Loaded(certificates, context));
+        } catch (IOException | GeneralSecurityException e) {
+            throw new StartRefused("cannot use the keys in " + files + ": " + e.getMessage(), e);
+        }
+    }
+
+    public Certificates certificates() {
+        return loaded.certificates();
+    }
+
+    /** When this appliance's certificate expires. Reads no file. */
+    public Instant expiry() {
+        return certificates().own().getNotAfter().toInstant();
+    }
+
+    /** When this appliance's copy of the CA certificate expires. Reads no file. */
+    public Instant authorityExpiry() {
+        return certificates().authority().getNotAfter().toInstant();
+    }
+
+    /** Both expiry times, by the file that the certificate was read from. */
+    public Map<Path, Instant> expiries() {
+        Map<Path, Instant> both = new LinkedHashMap<>();
+        both.put(files.certificate(), expiry());
+        both.put(files.authority(), authorityExpiry());
+        return both;
+    }
+
+    /** A context for mutual TLS that follows every {@link #install}. Established connections are not affected. */
+    public SSLContext context() {
+        return new CurrentContext(() -> loaded.context());
+    }
+
+    /**
+     * Checks the certificates, stores them and starts to use them. The replaced ones are kept as {@code FILE.old}. Both
+     * CA certificates have the same key, so the files still fit together after a crash between the two writes.
+     */
+    public synchronized void install(Certificates next) throws CertificateRefused {
+        Certificates previous = certificates();
+        SSLContext context;
+        try {
+            PrivateKey key = Pem.key(files.key());
+            ReplacementCheck.check(next, previous.authority(), key, appliance, Instant.now());
+            context = Tls.context(key, next, false);
+        } catch (IOException | GeneralSecurityException e) {
+            throw new CertificateRefused("cannot use the key " + files.key() + ": " + e, e);
+        }
+        store(previous, next);
+        loaded = new Loaded(next, context);
+    }
+
+    private void store(Certificates previous, Certificates next) throws CertificateRefused {
+        try {
+            CertificateFile.replace(files.authority(), previous.authority(), next.authority());
+            CertificateFile.replace(files.certificate(), previous.own(), next.own());
+        } catch (IOException e) {
+            String failure = "cannot write the certificate files: " + e;
+            try {
+                CertificateFile.set(files.authority(), previous.authority());
+            } catch (IOException also) {
+                failure += "; " + files.authority() + " may already contain the new CA certificate: " + also;
+            }
+            throw new CertificateRefused(failure, e);
+        }
+    }
+}
