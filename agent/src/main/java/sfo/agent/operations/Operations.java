@@ -23,6 +23,8 @@ public interface Operations {
 
     TokenOperations tokens();
 
+    CertificateOperations certificates();
+
     ShareOperations shares();
 
     TargetOperations targets();
