@@ -60,6 +60,9 @@ final class LauncherCommands {
         @Option(names = "--out", paramLabel = "DIR", description = "Write the files to this directory.")
         String out = "";
 
+        @Option(names = "--renew", description = "Renew the certificates in DIR instead of creating any.")
+        boolean renew;
+
         @Parameters(paramLabel = "APPLIANCE", arity = "1..*", description = "The names of the appliances.")
         String[] appliances = {};
     }

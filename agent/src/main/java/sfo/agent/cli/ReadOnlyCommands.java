@@ -33,6 +33,7 @@ public final class ReadOnlyCommands {
             "backup show",
             "backup diff",
             "checkpoint show",
+            "cert show",
             "plugin list");
 
     private static final Duration LIMIT = Duration.ofSeconds(12);

@@ -1,11 +1,14 @@
 package sfo.agent.group;
 
+import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import sfo.agent.failover.StepRunner;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.config.load.Settings;
@@ -19,6 +22,7 @@ import sfo.protocol.peer.PeerMessage;
  *
  * @param storable whether the disk takes what is to be stored
  * @param known told what the hello says of a group, and whether an operation is open
+ * @param expiries of the certificates that the agent has loaded, by file
  * @param repaired when the journal was repaired, if it may lack something since
  * @param boot this boot's identity: another one means that the host forgot what it served
  */
@@ -30,7 +34,8 @@ public record GroupEnvironment(
         Peers peers,
         BackupSource backups,
         BooleanSupplier storable,
-        BiConsumer<Hello.GroupClaim, Boolean> known) {
+        BiConsumer<Hello.GroupClaim, Boolean> known,
+        Supplier<Map<Path, Instant>> expiries) {
     /** The way to the same actors on other appliances, whatever the cluster thinks of them. Never blocks, may lose. */
     public interface Peers {
         void tell(String appliance, PeerMessage message);

@@ -103,7 +103,8 @@ public final class GroupsPart implements Part {
                 new ToPeers(agent),
                 new FromBackups(context.getSystem(), vault),
                 () -> agent.diskFault().isEmpty(),
-                this::known);
+                this::known,
+                agent.credentials()::expiries);
         groups = context.spawn(Groups.create(around), Groups.NAME);
         agent.hellos().remove(sightings); // one that watches outlives this actor system, too
         agent.hellos().add(sightings);

@@ -71,6 +71,11 @@ final class HostFindings {
 
     private List<Reason> certificates() throws IOException, CertificateException {
         List<Reason> found = new ArrayList<>();
+        // A file that was replaced by hand is not in use yet.
+        around.expiries()
+                .get()
+                .forEach((file, expiry) -> HostRules.certificate(around.self(), file.toString(), expiry, Instant.now())
+                        .ifPresent(found::add));
         for (Path file : List.of(
                 around.settings().tls().certificate(), around.settings().tls().authority())) {
             try (InputStream in = Files.newInputStream(file)) {
@@ -87,6 +92,6 @@ final class HostFindings {
                 }
             }
         }
-        return found;
+        return found.stream().distinct().toList();
     }
 }

@@ -127,7 +127,8 @@ final class Twins implements AutoCloseable {
                     }
                 },
                 () -> true,
-                (claim, open) -> said.put(appliance, claim));
+                (claim, open) -> said.put(appliance, claim),
+                Map::of);
         agents.put(appliance, kit(appliance).spawn(Groups.create(around)));
     }
 

@@ -273,7 +273,7 @@ public enum ReasonCode {
     CERTIFICATE_EXPIRING(
             Area.HOST,
             "A certificate has expired or expires within 30 days",
-            "[Replace it](security.md#keys) and restart the agent",
+            "Run `sfo cert renew` on that appliance; see [Renewing certificates](security.md#renewing-certificates)",
             Weight.WARNS),
     CHECK_INCOMPLETE(
             Area.HOST,

@@ -96,7 +96,7 @@ public final class HostRules {
                         "certificate " + file + " on " + appliance
                                 + (now.isBefore(expiry) ? " expires at " : " expired at ") + expiry
                                 + "; agents and mirrors cannot connect after that",
-                        "replace the certificate and restart the agent"));
+                        "on " + appliance + ", run: sfo cert renew"));
     }
 
     public static Reason incomplete(String appliance, String why) {

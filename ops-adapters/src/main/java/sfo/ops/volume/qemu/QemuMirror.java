@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -48,6 +49,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     private final Zfs zfs;
     private final QemuVolumes sides;
     private final FuseExport fuse;
+    private final KeyRenewal renewal;
 
     /**
      * Adopts what runs already, and watches it each second.
@@ -69,6 +71,8 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         this.zfs = zfs;
         this.fuse = new FuseExport(exec);
         this.sides = new QemuVolumes(exec, data, run, network, tick);
+        this.renewal = new KeyRenewal(this);
+        sides.afterProbe(renewal::apply);
     }
 
     /** Has a folder for each group, with a record of each volume. */
@@ -210,12 +214,12 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     }
 
     @Override
-    public List<Reason> findings(String group, Volume volume, Call call) {
-        return fuseLack(true)
+    public List<Reason> findings(String group, Volume volume, Call call) throws HostException {
+        Optional<Reason> lacking = fuseLack(true)
                 .filter(lack -> volume.hasPool())
                 .map(lack -> new Reason(
-                        "ADAPTER-LACKS", Reason.Weight.BLOCKS, appliance + " lacks " + lack.what(), lack.mend()))
-                .stream()
+                        "ADAPTER-LACKS", Reason.Weight.BLOCKS, appliance + " lacks " + lack.what(), lack.mend()));
+        return Stream.concat(lacking.stream(), renewal.finding(side(group, volume.name()), appliance).stream())
                 .toList();
     }
 

@@ -37,6 +37,7 @@ final class QemuVolumes implements AutoCloseable {
     private final List<BiConsumer<String, String>> listeners = new CopyOnWriteArrayList<>();
     private final ScheduledThreadPoolExecutor watcher;
     private final ScheduledFuture<?> ticking;
+    private final List<Work> upkeep = new CopyOnWriteArrayList<>();
 
     /**
      * Adopts those that are recorded, with what runs of them.
@@ -110,6 +111,11 @@ final class QemuVolumes implements AutoCloseable {
         listeners.add(listener);
     }
 
+    /** Runs {@code work} on each volume after every successful probe, with the volume locked. */
+    void afterProbe(Work work) {
+        upkeep.add(work);
+    }
+
     private void tick() {
         sides.values().forEach(this::examine);
     }
@@ -131,6 +137,9 @@ final class QemuVolumes implements AutoCloseable {
             try {
                 side.look(Call.within(LOOK));
                 side.detail("");
+                for (Work work : upkeep) {
+                    work.on(side);
+                }
             } finally {
                 side.lock.unlock();
             }
