@@ -14,6 +14,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import sfo.agent.rules.definition.DiscoveryRules;
 import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.GroupDefinition;
@@ -36,6 +37,7 @@ import sfo.protocol.model.Volume;
             "  sfo cdp create g1/tank --size 100G",
             "  sfo cdp create g1/tank --size 2T --fs xfs --backing a=/dev/sdb --backing b=/dev/sdc",
             "  sfo cdp create g1/pool --size 1T --fs zfs --backing a=/dev/sdd --backing b=/dev/sdd",
+            "  sfo cdp create g1/files --keep-data --backing a=/dev/sde1 --backing b=/dev/sde",
             "  sfo cdp create g1/db --drbd r0 --size 500G",
             "  sfo cdp create g1/vm --shared /dev/disk/by-id/wwn-0x5000c500a1b2c3d4 --size 4T",
             "  sfo cdp create g1/vm --iscsi 10.78.0.9,iqn.2026-01.com.example:vm --size 4T",
@@ -70,7 +72,8 @@ final class CdpCreate extends Subcommand {
             names = "--fs",
             paramLabel = "ext4|xfs|btrfs|zfs",
             description = "The file system. Default: ext4. With zfs, the host's ZFS creates a pool named GROUP.VOLUME.")
-    String fs = "ext4";
+    @Nullable
+    String fs;
 
     @Option(
             names = "--mode",
@@ -101,6 +104,13 @@ final class CdpCreate extends Subcommand {
                     "Erase existing data on the backing devices or files. Without this option, a backing that is not"
                             + " empty is refused, even with -y.")
     boolean wipe;
+
+    @Option(
+            names = "--keep-data",
+            description = "Keep the ext4, XFS or btrfs file system or the ZFS pool on the active appliance's --backing,"
+                    + " and copy it to the replica. The size and type are read from the device, which must not be in"
+                    + " use. --wipe then applies only to the replica. A pool is renamed to GROUP.VOLUME.")
+    boolean keepData;
 
     @Option(
             names = "--drbd",
@@ -150,17 +160,15 @@ final class CdpCreate extends Subcommand {
     @Nullable
     String zfs;
 
-    @Option(names = "--dry-run", description = "Show which volumes a pattern would add, without making changes.")
+    @Option(
+            names = "--dry-run",
+            description = "Run the checks, and show which volumes a pattern would add, without making changes.")
     boolean dryRun;
 
     @Override
     Answer run() {
         if (name != null && !name.contains("/") && (drbd != null || btrfs != null)) {
             return all(known(Names.name("group", name)));
-        }
-        if (dryRun) {
-            throw new Session.Usage(
-                    "--dry-run requires a pattern, for example: sfo cdp create g1 --drbd 'web-*' --dry-run");
         }
         String full = name != null ? name : askedName();
         int slash = full.indexOf('/');
@@ -174,7 +182,9 @@ final class CdpCreate extends Subcommand {
         }
         long bytes = btrfs != null || zfs != null
                 ? 0
-                : size != null ? Sizes.volume(size) : ownSize(group).orElseGet(this::askedSize);
+                : size != null
+                        ? Sizes.volume(size)
+                        : keepData ? 0 : ownSize(group).orElseGet(this::askedSize);
         backing.forEach((member, path) -> {
             if (!group.members().contains(member) || !path.startsWith("/")) {
                 throw new Invalid(
@@ -232,11 +242,22 @@ final class CdpCreate extends Subcommand {
                     "the name of a new dataset, such as tank/home, where tank is a ZFS pool on every member (letters,"
                             + " digits and _ . : - in each part, at most 180 characters in total)");
         }
-        Requests.NewVolumes request = new Requests.NewVolumes(
-                group.name(), List.of(volume(group, volume, bytes, backing)), Optional.empty(), wipe);
+        Requests.NewVolume typed = volume(group, volume, bytes, backing);
+        if (keepData) {
+            return KeepData.create(this, group, typed);
+        }
+        Requests.NewVolumes request = new Requests.NewVolumes(group.name(), List.of(typed), Optional.empty(), wipe);
+        return dryRun ? check(request) : submit(request);
+    }
+
+    Answer check(Requests.NewVolumes request) {
+        return session().await(operations().volumes().createVolumes(request.asDryRun(), operator(), news -> {}));
+    }
+
+    Answer submit(Requests.NewVolumes request) {
         return follow(
-                "creation of volume " + volume,
-                group.name(),
+                "creation of volume " + request.volumes().get(0).name(),
+                request.group(),
                 news -> operations().volumes().createVolumes(request, operator(), news));
     }
 
@@ -245,7 +266,7 @@ final class CdpCreate extends Subcommand {
                 group.name(),
                 volume,
                 bytes,
-                choice("--fs", fs, Volume.FileSystem.class, Map.of()),
+                choice("--fs", fs == null ? "ext4" : fs, Volume.FileSystem.class, Map.of()),
                 choice(
                         "--mode",
                         mode,
@@ -305,6 +326,10 @@ final class CdpCreate extends Subcommand {
         String count = volumes.size() == 1 ? "1 volume" : volumes.size() + " volumes";
         Views.DiscoveryView view = new Views.DiscoveryView(taken.more(), List.of());
         if (dryRun) {
+            Answer checked = check(new Requests.NewVolumes(group.name(), volumes, Optional.of(pattern)));
+            if (checked.exit() != ExitCode.DONE) {
+                return checked;
+            }
             return Answer.done(count + " would be created. No changes were made.", view)
                     .besides(taken.skipped());
         }
@@ -346,7 +371,7 @@ final class CdpCreate extends Subcommand {
             throw new Invalid(
                     option,
                     what,
-                    "no conflicting option: --backing, --wipe, --mode and --on-link-loss apply only to the built-in"
+                    "no conflicting option: --backing, --wipe, --keep-data, --mode and --on-link-loss apply only to the built-in"
                             + " mirror; --drbd, --shared, --iscsi, --btrfs and --zfs exclude each other; --btrfs excludes --fs"
                             + " zfs");
         }
@@ -355,8 +380,9 @@ final class CdpCreate extends Subcommand {
 
     private boolean isOfOurMirror() {
         return wipe
+                || keepData
                 || !backing.isEmpty()
-                || (btrfs != null && fs.equalsIgnoreCase("zfs"))
+                || (btrfs != null && "zfs".equalsIgnoreCase(fs))
                 || !mode.equals("sync")
                 || !onLinkLoss.equals("solo");
     }

@@ -64,6 +64,11 @@ public interface Mirror {
     /** Erases the signatures on an unused backing. Leaves an intact replica of this volume alone. */
     default void wipeBacking(String group, Volume volume, Call call) throws HostException {}
 
+    /** Creates volumes from existing data. */
+    default ExistingVolumes existing() throws HostException {
+        throw new HostException("--keep-data needs the built-in mirror, which this appliance does not have");
+    }
+
     /** Throws if {@link #recover} would not find the volume. Changes nothing. */
     default void checkRecoverable(String group, Volume volume, Call call) throws HostException {}
 

@@ -11,6 +11,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import sfo.agent.group.Failures;
 import sfo.agent.group.GroupMember;
@@ -50,6 +51,7 @@ final class LocalVolumes implements VolumeOperations {
     private final GroupsPart part;
     private final GroupAccess access;
     final Replicas replicas;
+    private final ExistingDataChecks existing;
 
     /** Groups in which volumes are being created. The clean-up after one failure must not remove another command's volume. */
     private final Set<String> creating = ConcurrentHashMap.newKeySet();
@@ -59,6 +61,12 @@ final class LocalVolumes implements VolumeOperations {
         this.part = part;
         this.access = access;
         this.replicas = new Replicas(part, access);
+        this.existing = new ExistingDataChecks(part, access, replicas);
+    }
+
+    @Override
+    public CompletionStage<Answer> existingData(String group, String volume, String device) {
+        return existing.inspect(group, volume, device);
     }
 
     @Override
@@ -91,31 +99,62 @@ final class LocalVolumes implements VolumeOperations {
         } catch (IllegalArgumentException e) {
             return CompletableFuture.completedFuture(Answer.of(ExitCode.USAGE, String.valueOf(e.getMessage())));
         }
+        Supplier<CompletionStage<Answer>> checked = () -> replicas.ifUsable(
+                group.name(),
+                emptyOn(n, group),
+                volumes,
+                n.wipe(),
+                n.dryRun(),
+                () -> (n.dryRun()
+                                ? CompletableFuture.completedFuture(
+                                        Answer.done("Dry run: the checks passed. No changes were made."))
+                                : provision(n, s, volumes, by, progress))
+                        .thenCompose(answer -> concluded(n, group, volumes, answer)));
         return access.prerequisites.guard(
                 group,
                 DefinitionRules.withVolumes(group, volumes, n.pattern()),
-                () -> replicas.ifUsable(
-                        group.name(),
-                        group.members(),
-                        volumes,
-                        n.wipe(),
-                        () -> provision(n, s, volumes, by, progress)
-                                .thenCompose(answer -> concluded(group, volumes, answer))));
+                n.keepData()
+                        ? () -> existing.ifSafe(group.name(), volumes.get(0), emptyOn(n, group), n.wipe(), checked)
+                        : checked);
+    }
+
+    /** The members whose backings start empty. No other backing is ever wiped or discarded. */
+    private List<String> emptyOn(Requests.NewVolumes n, GroupDefinition group) {
+        return group.members().stream()
+                .filter(member -> !(n.keepData() && member.equals(access.self())))
+                .toList();
     }
 
     /** Warns about volumes that are lossy by design, or cleans up after a failure. */
-    private CompletionStage<Answer> concluded(GroupDefinition group, List<Volume> volumes, Answer answer) {
+    private CompletionStage<Answer> concluded(
+            Requests.NewVolumes n, GroupDefinition group, List<Volume> volumes, Answer answer) {
         if (answer.exit() == ExitCode.DONE || answer.exit() == ExitCode.NEEDS_ATTENTION) {
             return CompletableFuture.completedFuture(answer.besides(volumes.stream()
                     .flatMap(volume -> ReplicaRules.inherentLoss(group.name(), volume).stream())
                     .toList()));
         }
-        return replicas.discard(group.name(), group.members(), volumes)
-                .thenApply(left -> left.isEmpty()
-                        ? answer
-                        : Answer.of(
-                                answer.exit(),
-                                answer.text() + "; empty backing storage may remain on " + String.join("; ", left)));
+        return replicas.discard(group.name(), emptyOn(n, group), volumes)
+                .thenCombine(
+                        n.keepData()
+                                ? abandon(group.name(), volumes.get(0), answer)
+                                : CompletableFuture.completedFuture(answer),
+                        (left, failed) -> left.isEmpty()
+                                ? failed
+                                : Answer.of(
+                                        failed.exit(),
+                                        failed.text() + "; empty backing storage may remain on "
+                                                + String.join("; ", left)));
+    }
+
+    private CompletionStage<Answer> abandon(String group, Volume volume, Answer failed) {
+        return part.runner()
+                .blocking(() -> {
+                    host().mirror().existing().abandon(group, volume, Call.within(LIMIT));
+                    return "";
+                })
+                .exceptionally(e -> ", but the device has not been released: " + e.getMessage())
+                .thenApply(trouble -> Answer.of(failed.exit(), failed.text() + "; the existing data was kept" + trouble)
+                        .besides(failed.reasons()));
     }
 
     private CompletionStage<Answer> provision(
@@ -129,13 +168,17 @@ final class LocalVolumes implements VolumeOperations {
                                 .toList(),
                         volumes)
                 .thenCompose(done -> part.runner().blocking(() -> {
+                    List<String> notes = new ArrayList<>();
                     for (Volume volume : volumes) {
-                        prepare(group.name(), volume, s.state().claim());
+                        notes.addAll(prepare(group.name(), volume, s.state().claim(), n.keepData()));
                     }
-                    return "";
+                    return notes.stream().map(note -> note + " ").collect(Collectors.joining());
                 }))
-                .thenCompose(done -> access.change(
-                        n.group(), d -> DefinitionRules.withVolumes(d, volumes, n.pattern()), made(n, volumes), by))
+                .thenCompose(notes -> access.change(
+                        n.group(),
+                        d -> DefinitionRules.withVolumes(d, volumes, n.pattern()),
+                        notes + made(n, volumes),
+                        by))
                 .exceptionally(e -> Answer.of(
                         ExitCode.ROLLED_BACK,
                         (volumes.size() == 1
@@ -152,19 +195,31 @@ final class LocalVolumes implements VolumeOperations {
         String remembered = n.pattern()
                 .map(pattern -> "later matches of " + pattern + " are reported by sfo check; ")
                 .orElse("");
-        return mounted + remembered + "see: sfo cdp show " + n.group();
+        String kept = n.keepData() ? "its data was kept and is being copied to the replica; " : "";
+        return mounted + kept + remembered + "see: sfo cdp show " + n.group();
     }
 
-    /** Makes it primary only for as long as the file system is made. */
-    private void prepare(String group, Volume volume, Claim claim) throws Exception {
+    /** Makes it primary only for as long as the file system is made or the pool is prepared. Returns notes for the operator. */
+    private List<String> prepare(String group, Volume volume, Claim claim, boolean keepData) throws Exception {
         Call call = Call.within(LIMIT);
-        host().mirror().adopt(group, volume, call);
+        if (keepData) {
+            host().mirror().existing().keep(group, volume, claim, call);
+            if (!volume.hasPool()) {
+                return List.of();
+            }
+        } else {
+            host().mirror().adopt(group, volume, call);
+        }
         Adapter<PrimaryVolume> primary = host().mirror().primary();
         PrimaryVolume resource = new PrimaryVolume(group, volume, access.self(), claim);
         Facts before = primary.inspect(resource, call);
         try {
             primary.apply(resource, call);
+            if (keepData) {
+                return host().mirror().existing().preparePool(group, volume, claim, call);
+            }
             host().mirror().format(group, volume, call);
+            return List.of();
         } finally {
             primary.revert(resource, before, call);
         }

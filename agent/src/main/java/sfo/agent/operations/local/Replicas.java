@@ -44,6 +44,17 @@ final class Replicas {
             List<Volume> volumes,
             boolean wipe,
             Supplier<CompletionStage<Answer>> next) {
+        return ifUsable(group, members, volumes, wipe, false, next);
+    }
+
+    /** @param dryRun whether to run {@code next} without wiping */
+    CompletionStage<Answer> ifUsable(
+            String group,
+            List<String> members,
+            List<Volume> volumes,
+            boolean wipe,
+            boolean dryRun,
+            Supplier<CompletionStage<Answer>> next) {
         return access.survey(members).thenCompose(surveys -> {
             List<String> older = older(surveys);
             List<Reason> upgrades = older.stream()
@@ -71,7 +82,7 @@ final class Replicas {
                                             "fix the cause, or choose another disk with --backing"))
                                     .toList()));
                         }
-                        return prepare(group, wipe ? asked : List.of(), volumes, Action.WIPE)
+                        return prepare(group, wipe && !dryRun ? asked : List.of(), volumes, Action.WIPE)
                                 .thenCompose(failed -> failed.isEmpty()
                                         ? next.get()
                                         : completedFuture(Answer.of(
@@ -79,6 +90,11 @@ final class Replicas {
                                                 "Failed to wipe some disks: " + String.join("; ", failed))));
                     });
         });
+    }
+
+    /** Whether the member's backing may hold data. A check that fails for another reason also counts. */
+    CompletionStage<Boolean> wouldErase(String group, String member, Volume volume) {
+        return prepare(group, List.of(member), List.of(volume), Action.CHECK).thenApply(faults -> !faults.isEmpty());
     }
 
     private static List<String> older(List<Views.SurveyView> surveys) {

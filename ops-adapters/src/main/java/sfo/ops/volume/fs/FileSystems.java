@@ -86,6 +86,18 @@ public final class FileSystems {
     /** Looks for {@code .sfo} through a read-only loop device, without replaying the journal. */
     public static boolean hasStateDirectory(Exec exec, Path disk, Volume.FileSystem type, Path point, Call call)
             throws HostException {
+        return readOnly(exec, disk, type, point, root -> Files.isDirectory(root.resolve(".sfo")), call);
+    }
+
+    /** Reads from a mounted file system. */
+    @FunctionalInterface
+    public interface Reader<T> {
+        T read(Path root) throws HostException;
+    }
+
+    /** Mounts the disk at {@code point} for the reader, through a read-only loop device and without replaying the journal. */
+    public static <T> T readOnly(Exec exec, Path disk, Volume.FileSystem type, Path point, Reader<T> reader, Call call)
+            throws HostException {
         String options = switch (type) {
             case XFS -> "norecovery,nouuid";
             case BTRFS -> "rescue=nologreplay";
@@ -103,7 +115,7 @@ public final class FileSystems {
                         "loop,ro," + options,
                         disk.toString(),
                         point.toString());
-                return Files.isDirectory(point.resolve(".sfo"));
+                return reader.read(point);
             } finally {
                 Mounts.unmount(exec, point, call);
                 Files.delete(point);

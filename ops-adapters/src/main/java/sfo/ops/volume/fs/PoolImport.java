@@ -242,7 +242,7 @@ public final class PoolImport implements Adapter<ImportedPool> {
         if (ours.isPresent()) {
             zfs.export(ours.get().name(), point, call);
         }
-        zfs.forgetDevice(name(resource));
+        zfs.releaseDevice(name(resource), disk(resource), call);
         CreatedDirectories.remove(point, before.get("folder"));
     }
 

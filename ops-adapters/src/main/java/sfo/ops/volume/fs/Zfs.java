@@ -180,7 +180,10 @@ public final class Zfs {
      * it last is it forced, since whoever asks holds the claim, and the device is written by nobody else.
      */
     void importPool(Path disk, String guid, String name, Path altRoot, Call call) throws HostException {
-        Path only = alone(disk, name, call);
+        // OpenZFS cannot open a file for a pool that was created on a block device.
+        boolean needsDevice = Files.isRegularFile(disk)
+                && PoolLabel.read(this, disk, call).filter(PoolLabel::onDevice).isPresent();
+        Path only = alone(needsDevice ? LoopDevices.attach(exec, disk, call) : disk, name, call);
         Exec.Output output = importPool(false, only, guid, name, altRoot, call);
         if (!output.ok() && isForeign(output.err())) {
             call.progress()
@@ -208,6 +211,14 @@ public final class Zfs {
 
     private static Path deviceFolder(String pool) {
         return Path.of("/dev/sfo-" + pool);
+    }
+
+    /** Removes the devices through which a pool was imported from the disk. The pool must be exported. */
+    void releaseDevice(String pool, Path disk, Call call) throws HostException {
+        forgetDevice(pool);
+        if (!disk.startsWith("/dev")) {
+            LoopDevices.detach(exec, disk, call);
+        }
     }
 
     /** Of a pool that is not imported. */

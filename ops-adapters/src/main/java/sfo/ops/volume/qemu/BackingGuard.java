@@ -52,7 +52,8 @@ final class BackingGuard {
             found = "the file already exists";
         }
         if (!found.isEmpty()) {
-            throw new HostException(path() + " is not empty (" + found + "); to erase it, add --wipe");
+            throw new HostException(path() + " is not empty (" + found + "); to erase it, add --wipe;"
+                    + " to create a volume from its data, add --keep-data on the appliance that has the data");
         }
     }
 

@@ -45,27 +45,26 @@ final class Provisioning {
                     "volume " + side.name + " is in use on this appliance, so its backing storage cannot be replaced");
         }
         backing.check();
-        needNoOtherVolume();
+        needNoOtherVolume(mirror, side, backing.path());
         if (!wipe) {
             guard.needEmpty(call);
         }
     }
 
     /** The storage daemon does not open a device exclusively, so the kernel cannot tell. */
-    private void needNoOtherVolume() throws HostException {
+    static void needNoOtherVolume(QemuMirror mirror, QemuVolume side, Path path) throws HostException {
         for (RecordFile other : RecordFile.all(mirror.records())) {
             if (other.group.equals(side.group) && other.volume.equals(side.name)) {
                 continue;
             }
             Path used = mirror.backing(other.group, other.need().volume()).path();
             try {
-                if (Files.exists(used) && Files.exists(backing.path()) && Files.isSameFile(used, backing.path())) {
+                if (Files.exists(used) && Files.exists(path) && Files.isSameFile(used, path)) {
                     throw new HostException(
-                            backing.path() + " is the backing storage of volume " + other.group + "/" + other.volume);
+                            path + " is the backing storage of volume " + other.group + "/" + other.volume);
                 }
             } catch (IOException e) {
-                throw new HostException(
-                        "cannot compare " + backing.path() + " with " + used + ": " + e.getMessage(), e);
+                throw new HostException("cannot compare " + path + " with " + used + ": " + e.getMessage(), e);
             }
         }
     }
@@ -87,6 +86,7 @@ final class Provisioning {
         side.coreDaemon.end(call);
         side.save(MirrorRecord.fresh(side.group, volume));
         guard.forget();
+        KeepMarker.of(mirror, side).clear();
         try {
             backing.make();
             guard.record(call);
@@ -101,6 +101,9 @@ final class Provisioning {
     void recover(Call call) throws HostException {
         checkRecoverable(call);
         if (side.record().isEmpty()) {
+            if (!mirror.hasDefaultBacking(volume)) {
+                KeepMarker.of(mirror, side).set(); // Whether the agent created the file is no longer known.
+            }
             guard.record(call);
             side.save(MirrorRecord.fresh(side.group, volume).in(Sync.SOLO, RecordStamps.now()));
         }
@@ -111,7 +114,7 @@ final class Provisioning {
             guard.verify(call);
         } else {
             backing.check();
-            needNoOtherVolume();
+            needNoOtherVolume(mirror, side, backing.path());
             guard.needVolume(call);
         }
     }

@@ -15,6 +15,7 @@ import sfo.ops.autoservice.Snapshots;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Tools;
 import sfo.ops.volume.Backing;
+import sfo.ops.volume.ExistingVolumes;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.MirroredAdapter;
 import sfo.ops.volume.SplitBrainCopy;
@@ -172,21 +173,37 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     @Override
     public void create(String group, Volume volume, Call call) throws HostException {
         with(group, volume.name(), side -> {
-            if (side.record().isEmpty() && volume.hasPool()) {
-                zfs.refuseTaken(volume.pool(group), "", call);
-            }
-            Optional<Lack> fuse = fuseLack(volume.hasPool());
-            if (fuse.isPresent()) {
-                throw new HostException("this appliance lacks " + fuse.get().what() + ": "
-                        + fuse.get().mend());
-            }
+            needCreatable(side, volume, call);
             new Provisioning(this, side, volume).create(call);
         });
     }
 
+    private void needCreatable(QemuVolume side, Volume volume, Call call) throws HostException {
+        if (side.record().isEmpty() && volume.hasPool()) {
+            zfs.refuseTaken(volume.pool(side.group), "", call);
+        }
+        needFrontEnd(volume.hasPool());
+    }
+
+    void needFrontEnd(boolean pool) throws HostException {
+        Optional<Lack> lack = fuseLack(pool);
+        if (lack.isPresent()) {
+            throw new HostException("this appliance lacks " + lack.get().what() + ": "
+                    + lack.get().mend());
+        }
+    }
+
+    @Override
+    public ExistingVolumes existing() {
+        return new QemuExistingVolumes(this, zfs, Path.of("/etc/fstab"));
+    }
+
     @Override
     public void checkBacking(String group, Volume volume, boolean wipe, Call call) throws HostException {
-        with(group, volume.name(), side -> new Provisioning(this, side, volume).check(wipe, call));
+        with(group, volume.name(), side -> {
+            needCreatable(side, volume, call);
+            new Provisioning(this, side, volume).check(wipe, call);
+        });
     }
 
     @Override
@@ -240,6 +257,10 @@ public final class QemuMirror implements Mirror, AutoCloseable {
                 throw new HostException("volume " + volume.name()
                         + " is not primary on this appliance; only a primary volume can be formatted");
             }
+            if (KeepMarker.of(this, side).isSet()) {
+                throw new HostException(backing(group, volume).path() + " holds existing data and is never formatted;"
+                        + " to finish the interrupted creation, repeat the command with --keep-data");
+            }
             Path point = side.folder().resolve("format");
             if (volume.fileSystem() == Volume.FileSystem.ZFS) {
                 zfs.format(side.front.disk(), volume.pool(group), point.resolve(volume.name()), call);
@@ -262,7 +283,8 @@ public final class QemuMirror implements Mirror, AutoCloseable {
                         + " is primary on this appliance; release it first (sfo group destroy " + group + ")");
             }
             BackingGuard guard = guard(side, volume);
-            boolean ours = guard.fault(call).isEmpty();
+            boolean ours =
+                    !KeepMarker.of(this, side).isSet() && guard.fault(call).isEmpty();
             side.front.end(call);
             side.coreDaemon.end(call);
             instant().mend(side);
@@ -272,6 +294,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
             side.cleanShutdown.consume(record.get());
             side.forget();
             guard.forget();
+            KeepMarker.of(this, side).clear();
             try {
                 side.clear();
             } catch (IOException e) {
@@ -391,6 +414,10 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         String given = volume.backing().getOrDefault(appliance, "");
         Path path = given.isEmpty() ? images(group).resolve(volume.name() + ".img") : Path.of(given);
         return new Backing(path, volume);
+    }
+
+    boolean hasDefaultBacking(Volume volume) {
+        return volume.backing().getOrDefault(appliance, "").isEmpty();
     }
 
     private Path images(String group) {

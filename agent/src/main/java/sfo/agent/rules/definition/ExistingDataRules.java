@@ -1,0 +1,65 @@
+package sfo.agent.rules.definition;
+
+import java.util.List;
+import java.util.Optional;
+import sfo.protocol.control.ExistingData;
+import sfo.protocol.control.Views.StorageView;
+import sfo.protocol.control.Views.SurveyView;
+import sfo.protocol.model.Feature;
+import sfo.protocol.model.Reason;
+
+/** Decides whether a peer can receive the replica of a volume that is created from existing data. */
+public final class ExistingDataRules {
+    private static final String UNUSABLE = "BACKING-UNUSABLE";
+
+    private ExistingDataRules() {}
+
+    /** @param surveys with storage, of the appliances that answered */
+    public static Optional<Reason> against(
+            String peer, String group, String volume, ExistingData data, List<SurveyView> surveys) {
+        Optional<SurveyView> survey =
+                surveys.stream().filter(each -> each.appliance().equals(peer)).findFirst();
+        Optional<StorageView> mirrors = survey.stream()
+                .flatMap(each -> each.storage().stream())
+                .filter(kind ->
+                        kind.kind().equals(StorageView.MIRROR) && kind.trouble().isEmpty())
+                .findFirst();
+        if (survey.isEmpty() || mirrors.isEmpty()) {
+            return blocks(
+                    UNUSABLE, peer + " did not list its replicas", "check that its agent is running, then try again");
+        }
+        if (data.pool().filter(ExistingData.Pool::onDevice).isPresent()
+                && !survey.get().supports(Feature.EXISTING_DATA)) {
+            return blocks(
+                    "UPGRADE-NEEDED",
+                    "the agent on " + peer
+                            + " is an older release, which cannot import a pool that was created on a block device",
+                    "upgrade the agent on " + peer);
+        }
+        // The peer would take such a replica for this volume's, and a failover could promote its unrelated data.
+        boolean leftOver = mirrors.get().found().stream()
+                .anyMatch(found -> found.name().equals(StorageView.MIRROR + group + "/" + volume)
+                        && !found.state().endsWith(", new"));
+        return leftOver
+                ? blocks(
+                        UNUSABLE,
+                        peer + " still has data of an earlier volume " + group + "/" + volume,
+                        "choose another volume name")
+                : Optional.empty();
+    }
+
+    /** A disk that both appliances can reach, such as a LUN, has the same content on both. */
+    public static Optional<Reason> sameDisk(String peer, String backing, List<Long> kept, List<Long> replica) {
+        return kept.equals(replica)
+                ? blocks(
+                        UNUSABLE,
+                        peer + ": " + backing
+                                + " starts with the same data as the device to keep, so it may be the same disk",
+                        "choose another disk; if it is certainly a separate copy, erase it on " + peer + " yourself")
+                : Optional.empty();
+    }
+
+    private static Optional<Reason> blocks(String code, String text, String remedy) {
+        return Optional.of(new Reason(code, Reason.Weight.BLOCKS, text, remedy));
+    }
+}
