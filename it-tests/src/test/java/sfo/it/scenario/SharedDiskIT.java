@@ -2,6 +2,7 @@ package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import sfo.agent.lab.Lab;
@@ -9,6 +10,7 @@ import sfo.agent.lab.Sfo;
 import sfo.agent.lab.Workload;
 import sfo.it.harness.Labs;
 import sfo.ops.exec.Exec;
+import sfo.testing.LongTest;
 
 /** A volume on a disk that both appliances reach: only who is known to be off is taken over from. */
 @Tag("I1")
@@ -37,5 +39,27 @@ class SharedDiskIT extends LabStories {
         awaitMore(client, 20);
         assertNothingLost(client);
         assertThat(serves("a")).isTrue();
+    }
+
+    @Test
+    @LongTest
+    void aPlannedMoveNeedsNoOverrideAndLosesNothing() throws Exception {
+        onA("cdp create demo/disk --size 64M --shared " + Labs.sharedDisk(lab, Lab.APPLIANCES));
+        onA("share create demo d --nfs --volume disk");
+        Workload client = atWork(lab.nfsClient("d", "records"));
+        awaitMore(client, 20);
+
+        // The first move is typed on the standby, the second on the active appliance.
+        for (String to : List.of("b", "a")) {
+            sfo.awaitDone("b", LIMIT, "move", Lab.GROUP, "--to", to, "--dry-run");
+            sfo.must("b", "move", Lab.GROUP, "--to", to);
+            awaitMore(client, 20);
+            for (String appliance : Lab.APPLIANCES) {
+                assertThat(inside(appliance, "cat", "/proc/mounts").contains(" /srv/sfo/demo/disk "))
+                        .as("mounted on %s", appliance)
+                        .isEqualTo(appliance.equals(to));
+            }
+        }
+        assertNothingLost(client);
     }
 }

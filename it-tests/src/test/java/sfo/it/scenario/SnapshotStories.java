@@ -195,6 +195,27 @@ abstract class SnapshotStories {
         assertThat((resync.out() + resync.err()).replaceAll("\\s+", " ")).contains(scrub());
     }
 
+    @Test
+    @LongTest
+    void aPlannedMoveCarriesTheWritesSinceTheLastSnapshot() throws Exception {
+        try (Workload client = smb(lab)) {
+            client.start();
+            awaitMore(client, 5);
+            // The first move is typed on the standby, the second on the active appliance.
+            for (String to : List.of("b", "a")) {
+                String from = to.equals("b") ? "a" : "b";
+                sfo.awaitDone("b", LIMIT, "move", Lab.GROUP, "--to", to, "--dry-run");
+                inside(from, "sh", "-c", "echo " + from + " > " + ROOT + "/latest");
+                sfo.must("b", "move", Lab.GROUP, "--to", to);
+                assertThat(inside(to, "cat", ROOT + "/latest")).isEqualTo(from + "\n");
+                awaitMore(client, 5);
+                sfo.awaitMirrors(to, from, LIMIT);
+                assertThat(beside(from)).as("split-brain copies").isEmpty();
+            }
+            assertNothingLost(client);
+        }
+    }
+
     /** Whoever dies, and wherever: one of them serves in the end, with everything, and the other one follows. */
     @ParameterizedTest
     @CsvSource({
