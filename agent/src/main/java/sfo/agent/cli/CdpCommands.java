@@ -164,7 +164,7 @@ final class CdpCommands extends CommandGroup {
             description = {
                 "Remove a volume from its group on every member.",
                 "Warning: backing files that the agent created are deleted with all their data. Devices that you"
-                        + " supplied and subvolumes that existed before are left unchanged."
+                        + " supplied, files added with --keep-data and subvolumes that existed before are left unchanged."
             },
             footer = {"", "Example: sfo cdp destroy g1/tank"})
     static final class Destroy extends OnVolume {

@@ -13,6 +13,9 @@ public interface VolumeOperations {
     /** Where a volume is mounted on the active appliance. */
     Path mountPoint(String group, String volume);
 
+    /** Reads the device that a new volume is to keep. The body is an {@code ExistingData} unless it is refused. */
+    CompletionStage<Answer> existingData(String group, String volume, String device);
+
     /** Those of a pattern in one change, with the pattern. */
     CompletionStage<Answer> createVolumes(
             Requests.NewVolumes volumes, Requests.Operator by, Consumer<Progress> progress);

@@ -192,7 +192,6 @@ class CommandRunnerTest {
             cdp create g1 --drbd web-1              | "g1"                    | pattern with * or ?
             cdp create g1 --drbd wep-*              | "wep-*"                 | web-1, web-2
             cdp create g1 --drbd web-* --size 1G    | pattern                 | --dry-run
-            cdp create g1/x --size 1G --dry-run     | --dry-run               | pattern
             cdp found g9                            | "g9"                    | one of g1
             group set g1 --no-pattern web-*         | "web-*"                 | has none
             group set g1 --no-pattern x -m auto     | --no-pattern            | one change at a time
@@ -375,7 +374,7 @@ class CommandRunnerTest {
     void aPatternTakesAlongAllThatIsFoundAndMatches() {
         assertThat(script.types(agent, "cdp create g1 --drbd web-* --fs xfs --dry-run"))
                 .isZero();
-        assertThat(agent.asked).isEmpty();
+        assertThat(((Requests.NewVolumes) agent.asked.remove(0)).dryRun()).isTrue();
         assertThat(script.out.toString()).contains("2 volumes", "sfo cdp create g1/web-2");
         assertThat(script.types(agent, "cdp create g1 --drbd web-* --fs xfs")).isZero();
         Requests.NewVolumes asked = (Requests.NewVolumes) agent.asked.get(0);

@@ -29,6 +29,7 @@ import sfo.agent.operations.TargetOperations;
 import sfo.agent.operations.TokenOperations;
 import sfo.agent.operations.VolumeOperations;
 import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExistingData;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Progress;
 import sfo.protocol.control.Requests;
@@ -304,10 +305,18 @@ public final class FakeOperations
     }
 
     @Override
+    public CompletionStage<Answer> existingData(String group, String volume, String device) {
+        ExistingData pool =
+                new ExistingData(1L << 30, Volume.FileSystem.ZFS, Optional.of(new ExistingData.Pool("old", true)));
+        return completedFuture(Answer.done("", pool));
+    }
+
+    @Override
     public CompletionStage<Answer> createVolumes(
             Requests.NewVolumes volumes, Requests.Operator by, Consumer<Progress> listener) {
         // one alone is known by itself
-        return act(volumes.pattern().isPresent() ? volumes : volumes.volumes().get(0), by, listener);
+        boolean whole = volumes.pattern().isPresent() || volumes.keepData() || volumes.dryRun();
+        return act(whole ? volumes : volumes.volumes().get(0), by, listener);
     }
 
     @Override

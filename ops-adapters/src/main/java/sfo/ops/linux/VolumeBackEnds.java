@@ -13,6 +13,7 @@ import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.DeviceGrowth;
 import sfo.ops.volume.Growth;
+import sfo.ops.volume.ExistingVolumes;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.drbd.DrbdGrowth;
 import sfo.ops.volume.drbd.DrbdMirror;
@@ -201,6 +202,11 @@ public final class VolumeBackEnds implements Mirror {
     @Override
     public void wipeBacking(String group, Volume volume, Call call) throws HostException {
         of(volume).wipeBacking(group, volume, call);
+    }
+
+    @Override
+    public ExistingVolumes existing() {
+        return own.existing();
     }
 
     @Override

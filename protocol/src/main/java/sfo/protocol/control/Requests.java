@@ -245,10 +245,26 @@ public final class Requests {
      *
      * @param pattern that found them, which the group remembers; see {@link sfo.protocol.model.GroupDefinition#patterns}
      * @param wipe whether existing data on their backings may be erased
+     * @param keepData whether the one volume takes the data on the active appliance's backing, which is never wiped
+     * @param dryRun whether only the checks are run
      */
-    public record NewVolumes(String group, List<NewVolume> volumes, Optional<String> pattern, boolean wipe) {
+    public record NewVolumes(
+            String group,
+            List<NewVolume> volumes,
+            Optional<String> pattern,
+            boolean wipe,
+            boolean keepData,
+            boolean dryRun) {
+        public NewVolumes(String group, List<NewVolume> volumes, Optional<String> pattern, boolean wipe) {
+            this(group, volumes, pattern, wipe, false, false);
+        }
+
         public NewVolumes(String group, List<NewVolume> volumes, Optional<String> pattern) {
             this(group, volumes, pattern, false);
+        }
+
+        public NewVolumes asDryRun() {
+            return new NewVolumes(group, volumes, pattern, wipe, keepData, true);
         }
     }
 

@@ -129,7 +129,7 @@ public enum ReasonCode {
     BACKING_UNUSABLE(
             Area.STORAGE,
             "A backing is missing, too small, in use or not empty",
-            "Choose another disk, or erase it with `--wipe`",
+            "Choose another disk, erase it with `--wipe`, or use its data with `--keep-data`",
             Weight.BLOCKS),
     GROWTH_UNFINISHED(
             Area.STORAGE,
