@@ -18,12 +18,10 @@ public enum Feature {
     PLANNED_MOVES,
     /** The agent enlarges the backing of a replica on request. */
     VOLUME_GROWTH,
-    /** The agent mirrors a volume whose file system or pool it did not create. */
+    /** The agent imports a pool that was created on a block device from the built-in mirror. */
     EXISTING_DATA,
     /** The agent accepts a new address, gateway or NIC for a failover interface. */
-    INTERFACE_CHANGES,
-    /** The agent renews its certificate through the appliance that has the CA's key. */
-    CERTIFICATE_RENEWAL;
+    INTERFACE_CHANGES;
 
     /** The names of all features of this build. */
     public static List<String> supported() {

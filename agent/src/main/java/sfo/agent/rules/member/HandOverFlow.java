@@ -63,7 +63,7 @@ final class HandOverFlow {
                 m.successor()
                         .filter(later -> later.outranks(t.state().claim()))
                         .ifPresent(later -> t.claimKnown(later, "reported by " + m.from()));
-                over(t, false, m.why());
+                unused(t, m.from(), m.why());
             }
         }
     }
@@ -253,6 +253,22 @@ final class HandOverFlow {
                 .filter(g -> !g.votes().isEmpty())
                 .filter(g -> m.highest().equals(GroupRules.takenBack(t.state(), g.claim(), t.me.self(), g.saga())))
                 .ifPresent(g -> agreed(t, g, m.from()));
+    }
+
+    /** A receiver that lost its journal denies having served, but its volumes still show what it wrote alone (I4). */
+    static void unused(DecisionContext t, String receiver, String why) {
+        Optional<List<MirrorState>> volumes =
+                Optional.ofNullable(t.beats.get(receiver)).map(GroupMessage.Beat::mirrors);
+        boolean wroteAlone = volumes.orElse(List.of()).stream()
+                .anyMatch(mirror -> mirror.role() == MirrorState.Role.IDLE
+                        && mirror.sync() == MirrorState.Sync.SOLO
+                        && mirror.claim().equals(t.handOver.permit()));
+        // An agent that has just started has not read its volumes. It answers the next copy of the permit again.
+        boolean unread = t.handOver.giving().filter(Giving::mayLackWrites).isPresent()
+                && volumes.orElse(List.of()).isEmpty();
+        if (!wroteAlone && !unread) {
+            over(t, false, why);
+        }
     }
 
     /** What became of the hand-over: known now. */

@@ -242,9 +242,9 @@ final class PeerMessageRules {
         } else if (c instanceof Conclusion.PermitUsed) {
             HandOverFlow.over(t, true, from + " is serving the group");
         } else if (c instanceof Conclusion.PermitUnused) {
-            HandOverFlow.over(
+            HandOverFlow.unused(
                     t,
-                    false,
+                    from,
                     from + " did not take over; for the cause, on " + from + ", run: sfo history " + t.me.group());
         }
     }

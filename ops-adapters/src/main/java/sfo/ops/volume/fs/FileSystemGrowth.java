@@ -72,8 +72,8 @@ public final class FileSystemGrowth {
                         : mount.file().equals(Optional.of(disk.toString())))
                 .orElseThrow(() -> new HostException("volume " + volume.name() + " is not mounted at " + point))
                 .source();
-        if (source.startsWith("/dev/loop")) {
-            exec.need(call, "losetup", "--set-capacity", source);
+        for (Path loop : LoopDevices.over(disk)) {
+            exec.need(call, "losetup", "--set-capacity", loop.toString());
         }
         switch (volume.fileSystem()) {
             case EXT4 -> exec.need(call, "resize2fs", source);

@@ -211,7 +211,8 @@ public final class Zfs {
 
     /** Lets an imported pool use all of its only disk. */
     void expand(String pool, Path disk, Call call) throws HostException {
-        Path known = Files.isRegularFile(disk) ? disk : deviceFolder(pool).resolve("disk");
+        Path node = deviceFolder(pool).resolve("disk");
+        Path known = Files.exists(node) ? node : disk;
         need(call, "zpool", "online", "-e", pool, known.toString());
     }
 
