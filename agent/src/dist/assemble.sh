@@ -12,7 +12,7 @@ name=simple-failover
 install_program() {
     mkdir -p "$1/bin" "$1/lib/keys"
     install -m 755 bin/sfo bin/sfo-archive "$1/bin"
-    install -m 644 "target/agent-$version.jar" "$1/lib"
+    install -m 644 "target/agent-$version.jar" target/sfo.classes target/client.classes "$1/lib"
     echo "$class_path" | tr : '\n' | while IFS= read -r jar; do
         case $jar in
         */org/bouncycastle/*.jar) install -m 644 "$jar" "$1/lib/keys" ;;
@@ -61,6 +61,9 @@ pack() {
     tar --create --file "$file" --directory "$directory" --sort=name --owner=root:0 --group=root:0 \
         --mode=u+w,go-w,a+rX --mtime="$timestamp" "$@"
 }
+
+# Records the lists of classes, unless the build already has.
+JAVA_HOME=$jdk bin/sfo-archive
 
 tree=$dist/$name-$version
 install_program "$tree"
