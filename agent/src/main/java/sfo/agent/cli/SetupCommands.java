@@ -14,6 +14,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import sfo.agent.join.AgentService;
 import sfo.agent.join.ApplianceSetup;
 import sfo.agent.join.HostDefaults;
 import sfo.agent.join.JoinRefused;
@@ -21,6 +22,11 @@ import sfo.agent.join.JoinToken;
 import sfo.agent.join.NewAppliance;
 import sfo.agent.tls.Keys;
 import sfo.config.load.Settings;
+import sfo.config.load.SettingsFile;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.exec.Systemd;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.model.Cidr;
@@ -28,6 +34,8 @@ import sfo.protocol.peer.Introduction;
 
 /** {@code sfo init} and {@code sfo join}. They run in the launcher's own process, before the appliance has an agent. */
 final class SetupCommands {
+    private static final Duration START = Duration.ofSeconds(90);
+
     private SetupCommands() {}
 
     private abstract static class Setup extends Subcommand {
@@ -93,6 +101,12 @@ final class SetupCommands {
                 description = "Simulate all resources with files in DIR, to try the product without root.")
         @Nullable
         Path embedded;
+
+        @Option(names = "--no-start", description = "Do not enable and start sfo-agent.service.")
+        boolean noStart;
+
+        /** What the output begins with: the files that were created, and whether the agent runs. */
+        String summary = "";
 
         abstract Answer setUp() throws JoinRefused;
 
@@ -165,12 +179,38 @@ final class SetupCommands {
                     .toList();
         }
 
-        static String next(NewAppliance appliance) {
-            String start = appliance.directory().equals(Path.of("/etc/sfo"))
-                    ? "systemctl enable --now sfo-agent"
-                    : "sfo agent --config " + appliance.settingsFile();
-            return "Created " + appliance.settingsFile() + " and the keys of "
-                    + appliance.self().appliance() + ". To start the agent, run:\n\n  " + start + "\n\n";
+        /**
+         * Starts the agent if systemd's unit would read the new settings. The result is shown even if that fails.
+         *
+         * @param peers the appliances that the agent must reach
+         */
+        final Answer finish(NewAppliance appliance, List<String> peers, Object result) {
+            String self = appliance.self().appliance();
+            String created = "Created " + appliance.settingsFile() + " and the keys of " + self + ".";
+            AgentService service = new AgentService(new Exec(), Systemd.isRunning());
+            try {
+                if (!service.reads(appliance.settingsFile())) {
+                    summary = created + toStart("sfo agent --config " + appliance.settingsFile());
+                } else if (noStart) {
+                    summary = created + toStart("systemctl enable --now sfo-agent");
+                } else {
+                    Path socket = SettingsFile.load(appliance.settingsFile()).socket();
+                    service.start(socket, self, peers, Call.within(START));
+                    summary = created + "\nThe agent is running, and starts at every boot.\n\n";
+                }
+                return Answer.done("", result);
+            } catch (HostException e) {
+                summary = created + "\n\n";
+                return Answer.of(
+                                ExitCode.NEEDS_ATTENTION,
+                                "The settings and keys are in place, but " + e.getMessage()
+                                        + ". For the cause, run: journalctl -u sfo-agent")
+                        .with(result);
+            }
+        }
+
+        private static String toStart(String command) {
+            return " To start the agent, run:\n\n  " + command + "\n\n";
         }
     }
 
@@ -179,7 +219,8 @@ final class SetupCommands {
             description = {
                 "Set up the first appliance: create its settings, its key, the certificate authority and a join token.",
                 "Missing values are prompted for; -y accepts the defaults. Existing settings and keys are never"
-                        + " overwritten. The agent must be running here before another appliance can join."
+                        + " overwritten. Under systemd, the command then enables and starts the agent, which must be"
+                        + " running before another appliance can join."
             },
             footer = {
                 "",
@@ -197,19 +238,16 @@ final class SetupCommands {
         @Mixin
         TokenCommands.Validity validity = new TokenCommands.Validity();
 
-        private String created = "";
-
         @Override
         Answer setUp() throws JoinRefused {
             Duration valid = validity.duration();
             NewAppliance appliance = choose(HostDefaults.address(), false, "ping targets, one per network");
-            created = next(appliance);
-            return Answer.done("", ApplianceSetup.init(appliance, joinPort, valid, Clock.systemUTC()));
+            return finish(appliance, List.of(), ApplianceSetup.init(appliance, joinPort, valid, Clock.systemUTC()));
         }
 
         @Override
         String render(Object body) {
-            return created + TokenCommands.instructions((JoinToken.Issued) body);
+            return summary + TokenCommands.instructions((JoinToken.Issued) body);
         }
     }
 
@@ -218,7 +256,8 @@ final class SetupCommands {
             description = {
                 "Set up a further appliance: create its settings and key, and obtain its certificate with a token.",
                 "The other appliances learn of it without any change to their settings. Missing values are prompted for;"
-                        + " -y accepts the defaults. Existing settings and keys are never overwritten."
+                        + " -y accepts the defaults. Existing settings and keys are never overwritten. Under systemd,"
+                        + " the command then enables and starts the agent, and waits until it reaches the first appliance."
             },
             footer = {"", "Examples:", "  sfo join", "  sfo join TOKEN --name b --mirror-address 10.78.0.12 -y"})
     static final class Join extends Setup {
@@ -235,8 +274,6 @@ final class SetupCommands {
         @Option(names = "--witness", description = "Join as a witness, which votes but never serves.")
         boolean witness;
 
-        private String created = "";
-
         @Override
         Answer setUp() throws JoinRefused {
             JoinToken parsed = token == null ? session().ask("token", "", JoinToken::parse) : JoinToken.parse(token);
@@ -244,10 +281,10 @@ final class SetupCommands {
                     HostDefaults.addressTowards(parsed),
                     witness,
                     "ping targets (empty for those of the first appliance)");
-            created = next(appliance);
             List<String> peers = ApplianceSetup.join(appliance, parsed);
-            return Answer.done(
-                    "",
+            return finish(
+                    appliance,
+                    peers.subList(0, 1),
                     new Joined(
                             appliance.self().appliance(),
                             appliance.settingsFile().toString(),
@@ -256,7 +293,7 @@ final class SetupCommands {
 
         @Override
         String render(Object body) {
-            return created + "Its peers are: " + String.join(", ", ((Joined) body).peers()) + "\n";
+            return summary + "Its peers are: " + String.join(", ", ((Joined) body).peers()) + "\n";
         }
     }
 }
