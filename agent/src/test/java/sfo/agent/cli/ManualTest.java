@@ -203,6 +203,7 @@ class ManualTest {
     private static List<String> typed(String text) {
         return all(TYPED, text.replaceAll("\\\\\n *", "")).stream()
                 .map(line -> line.replaceFirst("\\s+#.*", "").strip())
+                .map(line -> line.replace("--size SIZE", "--size 100G"))
                 .toList();
     }
 
