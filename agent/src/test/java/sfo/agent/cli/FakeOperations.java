@@ -15,6 +15,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import sfo.agent.operations.ApplianceOperations;
 import sfo.agent.operations.BackupOperations;
+import sfo.agent.operations.CertificateOperations;
 import sfo.agent.operations.FailoverOperations;
 import sfo.agent.operations.GroupOperations;
 import sfo.agent.operations.GrowthOperations;
@@ -28,6 +29,7 @@ import sfo.agent.operations.TargetOperations;
 import sfo.agent.operations.TokenOperations;
 import sfo.agent.operations.VolumeOperations;
 import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExistingData;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Progress;
 import sfo.protocol.control.Requests;
@@ -70,6 +72,7 @@ public final class FakeOperations
 
     public final List<Requests.Operator> operators = new CopyOnWriteArrayList<>();
     public final List<Views.GroupView> groups = new CopyOnWriteArrayList<>(List.of(view(G1, "a")));
+    volatile CertificateOperations certificates = new FakeCertificates();
     final List<Progress> progress = new ArrayList<>();
     volatile List<Views.ServiceView> services = List.of(new Views.ServiceView(
             "g1",
@@ -302,10 +305,18 @@ public final class FakeOperations
     }
 
     @Override
+    public CompletionStage<Answer> existingData(String group, String volume, String device) {
+        ExistingData pool =
+                new ExistingData(1L << 30, Volume.FileSystem.ZFS, Optional.of(new ExistingData.Pool("old", true)));
+        return completedFuture(Answer.done("", pool));
+    }
+
+    @Override
     public CompletionStage<Answer> createVolumes(
             Requests.NewVolumes volumes, Requests.Operator by, Consumer<Progress> listener) {
         // one alone is known by itself
-        return act(volumes.pattern().isPresent() ? volumes : volumes.volumes().get(0), by, listener);
+        boolean whole = volumes.pattern().isPresent() || volumes.keepData() || volumes.dryRun();
+        return act(whole ? volumes : volumes.volumes().get(0), by, listener);
     }
 
     @Override
@@ -321,6 +332,12 @@ public final class FakeOperations
     @Override
     public CompletionStage<Answer> byKernel(String g, KernelServer server, boolean wanted, Requests.Operator by) {
         return act(g + " " + server + " by kernel: " + wanted, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> changeInterface(
+            Requests.InterfaceChange change, Requests.Operator by, Consumer<Progress> progress) {
+        return act(change.toString(), by);
     }
 
     @Override
@@ -449,6 +466,11 @@ public final class FakeOperations
     @Override
     public TokenOperations tokens() {
         return new FakeTokens();
+    }
+
+    @Override
+    public CertificateOperations certificates() {
+        return certificates;
     }
 
     @Override

@@ -67,6 +67,12 @@ class SimulationTest {
                 .isEmpty();
     }
 
+    /** The receiver of a move serves without its mirror and dies, while the giver's agent restarts. */
+    @Test
+    void aGiverDoesNotTakeAGroupBackWithoutTheReceiversWrites() {
+        assertThat(Simulation.run(new Core(), 1_000_002_371L).violation()).isEmpty();
+    }
+
     /** Shows that simulated moves complete; the invariants would also hold if every one were refused. */
     @Test
     void plannedActionsTakeAGroupAroundItsMembersAndHome() {
@@ -87,6 +93,24 @@ class SimulationTest {
             completed += all ? 1 : 0;
         }
         // The simulated network loses messages, so some handovers roll back.
+        assertThat(completed).isGreaterThanOrEqualTo(10);
+    }
+
+    /** Shows that simulated address changes complete, and that a failover then succeeds. */
+    @Test
+    void addressChangeIsFollowedByAFailover() {
+        List<Action> story = List.of(
+                new Action(5_000, Action.Kind.CHANGE_INTERFACE, 0, 1, 2),
+                new Action(65_000, Action.Kind.POWER_CUT, 0, 1, 0),
+                new Action(75_000, Action.Kind.FAILOVER, 1, 0, 0),
+                new Action(125_000, Action.Kind.POWER_ON, 0, 1, 0));
+        int completed = 0;
+        for (long seed = World.FIRST_WITH_MOVES; seed < World.FIRST_WITH_MOVES + 20; seed++) {
+            Simulation.Result result = Simulation.run(new Core(), seed, 2, story);
+            assertThat(result.violation()).as("seed %d", seed).isEmpty();
+            String told = String.join("\n", result.story());
+            completed += told.contains("DONE interface changed") && told.contains("b OPENS") ? 1 : 0;
+        }
         assertThat(completed).isGreaterThanOrEqualTo(10);
     }
 

@@ -129,7 +129,7 @@ public enum ReasonCode {
     BACKING_UNUSABLE(
             Area.STORAGE,
             "A backing is missing, too small, in use or not empty",
-            "Choose another disk, or erase it with `--wipe`",
+            "Choose another disk, erase it with `--wipe`, or use its data with `--keep-data`",
             Weight.BLOCKS),
     GROWTH_UNFINISHED(
             Area.STORAGE,
@@ -273,7 +273,7 @@ public enum ReasonCode {
     CERTIFICATE_EXPIRING(
             Area.HOST,
             "A certificate has expired or expires within 30 days",
-            "[Replace it](security.md#keys) and restart the agent",
+            "Run `sfo cert renew` on that appliance; see [Renewing certificates](security.md#renewing-certificates)",
             Weight.WARNS),
     CHECK_INCOMPLETE(
             Area.HOST,
@@ -287,8 +287,8 @@ public enum ReasonCode {
             Weight.BLOCKS),
     GATE_MISSING(
             Area.HOST,
-            "The [address gate](network.md#the-gate) is not loaded",
-            "Run `systemctl restart sfo-gate@ADDRESS`",
+            "The agent cannot load or store the [address gate](network.md#the-gate)",
+            "Correct the cause that the message names; the agent retries",
             Weight.WARNS),
     GATEWAY_SILENT(
             Area.HOST,

@@ -184,7 +184,10 @@ public final class Zfs {
      * it last is it forced, since whoever asks holds the claim, and the device is written by nobody else.
      */
     void importPool(Path disk, String guid, String name, Path altRoot, Call call) throws HostException {
-        Path only = alone(disk, name, call);
+        // OpenZFS cannot open a file for a pool that was created on a block device.
+        boolean needsDevice = Files.isRegularFile(disk)
+                && PoolLabel.read(this, disk, call).filter(PoolLabel::onDevice).isPresent();
+        Path only = alone(needsDevice ? LoopDevices.attach(exec, disk, call) : disk, name, call);
         Exec.Output output = importPool(false, only, guid, name, altRoot, call);
         if (!output.ok() && isForeign(output.err())) {
             call.progress()
@@ -212,7 +215,8 @@ public final class Zfs {
 
     /** Lets an imported pool use all of its only disk. */
     void expand(String pool, Path disk, long bytes, Call call) throws HostException {
-        Path known = Files.isRegularFile(disk) ? disk : deviceFolder(pool).resolve("disk");
+        Path node = deviceFolder(pool).resolve("disk");
+        Path known = Files.exists(node) ? node : disk;
         need(call, "zpool", "online", "-e", pool, known.toString());
         // zfs-fuse reports success, but reads the size of a device only at an import.
         Matcher size = DEVICE_SIZE.matcher(run(call, "zdb", "-l", disk.toString()).out());
@@ -224,6 +228,14 @@ public final class Zfs {
 
     private static Path deviceFolder(String pool) {
         return Path.of("/dev/sfo-" + pool);
+    }
+
+    /** Removes the devices through which a pool was imported from the disk. The pool must be exported. */
+    void releaseDevice(String pool, Path disk, Call call) throws HostException {
+        forgetDevice(pool);
+        if (!disk.startsWith("/dev")) {
+            LoopDevices.detach(exec, disk, call);
+        }
     }
 
     /** Of a pool that is not imported. */
