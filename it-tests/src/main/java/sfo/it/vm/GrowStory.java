@@ -1,9 +1,8 @@
 package sfo.it.vm;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-
-import java.io.IOException;
 import java.util.List;
 import sfo.agent.lab.Lab;
 import sfo.agent.lab.Workload;

@@ -1,8 +1,5 @@
 package sfo.ops.iscsi;
 
-import java.time.Duration;
-import sfo.ops.server.RunFiles;
-
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
@@ -14,9 +11,11 @@ import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Locale;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.server.RunFiles;
 
 /**
  * Tells a tgtd what {@code tgtadm} would, over its control socket: a connection each instead of a process each, which for

@@ -219,7 +219,8 @@ public final class Zfs {
         Path known = Files.exists(node) ? node : disk;
         need(call, "zpool", "online", "-e", pool, known.toString());
         // zfs-fuse reports success, but reads the size of a device only at an import.
-        Matcher size = DEVICE_SIZE.matcher(run(call, "zdb", "-l", disk.toString()).out());
+        Matcher size =
+                DEVICE_SIZE.matcher(run(call, "zdb", "-l", disk.toString()).out());
         if (!size.find() || Long.parseLong(size.group(1)) < bytes - LABELS) {
             throw new HostException("pool " + pool + " does not use its new space yet; with zfs-fuse, a pool grows only"
                     + " when it is next imported, for example by sfo move");

@@ -122,7 +122,8 @@ final class CoreDaemon {
     /** Takes the front's requests, over a Unix socket. */
     void exportUnix(Path socket, Call call) throws HostException {
         Map<String, Object> at = Map.of("type", "unix", "data", Map.of("path", socket.toString()));
-        // A mirror job puts its filter only below exports that exist when it starts. Writes to the node would bypass it.
+        // A mirror job puts its filter only below exports that exist when it starts. Writes to the node would bypass
+        // it.
         String top = nodes(call).stream()
                 .filter(node -> node.path("drv").asText().equals("mirror_top"))
                 .map(node -> node.path("node-name").asText())
@@ -363,7 +364,7 @@ final class CoreDaemon {
                 new LinkedHashMap<>(Map.of("driver", FILTER, "node-name", FILTER, "discard", "unmap"));
         filter.putAll(Map.of("file", BACKING, "target", IMAGE, "on-cbw-error", "break-snapshot", "cbw-timeout", 3));
         daemon.execute(call, "blockdev-add", filter);
-        layOver(FILTER, backing, call);
+        layOver(FILTER, call);
         Map<String, Object> then =
                 new LinkedHashMap<>(Map.of("driver", "raw", "node-name", INSTANT, "read-only", true));
         then.putAll(Map.of(
@@ -376,14 +377,14 @@ final class CoreDaemon {
     }
 
     /** From wherever {@link #holdInstant} came to. */
-    void dropInstant(Backing backing, Call call) throws HostException {
+    void dropInstant(Call call) throws HostException {
         dropExported(INSTANT, call);
-        layOver(BACKING, backing, call);
+        layOver(BACKING, call);
         drop(FILTER, call);
         drop(IMAGE, call);
     }
 
-    private void layOver(String node, Backing backing, Call call) throws HostException {
+    private void layOver(String node, Call call) throws HostException {
         Map<String, Object> volume = volume(node, bytes(call));
         daemon.execute(call, "blockdev-reopen", Map.of("options", List.of(volume)));
     }

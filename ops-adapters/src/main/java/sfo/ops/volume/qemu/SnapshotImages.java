@@ -93,7 +93,7 @@ record SnapshotImages(Exec exec, QemuVolume side, Backing backing, Path folder) 
         argv.addAll(
                 List.of("nbd+unix:///" + CoreDaemon.INSTANT + "?socket=" + side.front.socket(), unfinished.toString()));
         exec.tell(call, argv.toArray(String[]::new));
-        side.core.dropInstant(backing, call);
+        side.core.dropInstant(call);
     }
 
     /** As much as the volume is large, for a clone too: the volume's own file may lie there, and has to take every write. */
@@ -113,7 +113,7 @@ record SnapshotImages(Exec exec, QemuVolume side, Backing backing, Path folder) 
             if (name.endsWith(SplitBrainCopy.UNFINISHED)
                     && named.test(name.substring(0, name.lastIndexOf(SplitBrainCopy.UNFINISHED)))) {
                 if (side.coreDaemon.running()) {
-                    side.core.dropInstant(backing, call);
+                    side.core.dropInstant(call);
                 }
                 remove(name, call);
             }
