@@ -165,6 +165,24 @@
         <artifactId>cron-utils</artifactId>
         <version>9.2.1</version>
       </dependency>
+      <!-- The data model and text format of /metrics (Apache-2.0) -->
+      <dependency>
+        <groupId>io.prometheus</groupId>
+        <artifactId>prometheus-metrics-exposition-textformats</artifactId>
+        <version>1.10.0</version>
+      </dependency>
+      <!-- Alerts by mail (EPL-2.0 / BSD-3-Clause) -->
+      <dependency>
+        <groupId>org.eclipse.angus</groupId>
+        <artifactId>angus-mail</artifactId>
+        <version>2.0.5</version>
+      </dependency>
+      <dependency>
+        <groupId>com.github.davidmoten</groupId>
+        <artifactId>subethasmtp</artifactId>
+        <version>7.2.2</version>
+        <scope>test</scope>
+      </dependency>
       <!-- The few system calls that the JDK lacks: setns, packet sockets, pidfd_getfd (Apache-2.0 / LGPL-2.1) -->
       <dependency>
         <groupId>net.java.dev.jna</groupId>

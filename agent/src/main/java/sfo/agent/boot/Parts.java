@@ -1,10 +1,16 @@
 package sfo.agent.boot;
 
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import sfo.agent.control.ControlPart;
 import sfo.agent.group.GroupsPart;
+import sfo.agent.monitor.Monitor;
 import sfo.agent.operations.Operations;
 import sfo.agent.operations.local.LocalOperations;
+import sfo.agent.runtime.AgentContext;
 import sfo.agent.runtime.Part;
 import sfo.agent.startup.StartRefused;
 import sfo.agent.tls.Tls;
@@ -22,13 +28,18 @@ final class Parts {
     static List<Part> of(Settings settings) {
         GroupsPart groups = new GroupsPart(host(settings));
         JoinPart join = new JoinPart();
-        return List.of(groups, join, new ControlPart(agent -> {
-            Operations operations = LocalOperations.of(agent, groups, join.service());
+        Monitor monitor = new Monitor(settings);
+        // One instance, because operations remember what is in progress.
+        Map<AgentContext, Operations> shared = new HashMap<>();
+        Function<AgentContext, Supplier<Operations>> operations = agent -> {
+            Operations local =
+                    shared.computeIfAbsent(agent, own -> LocalOperations.of(own, groups, join.service(), monitor));
             return () -> {
                 groups.registry();
-                return operations;
+                return local;
             };
-        }));
+        };
+        return List.of(groups, join, new ControlPart(operations), new MonitoringPart(monitor, operations));
     }
 
     private static Host host(Settings settings) {

@@ -95,6 +95,7 @@ public final class CommandRunner {
                 SetupCommands.Init.class,
                 SetupCommands.Join.class,
                 TokenCommands.class,
+                AlertCommands.class,
                 CertCommands.class,
                 LauncherCommands.Agent.class,
                 LauncherCommands.Demo.class,

@@ -34,6 +34,7 @@ public final class ReadOnlyCommands {
             "backup diff",
             "checkpoint show",
             "cert show",
+            "alert list",
             "plugin list");
 
     private static final Duration LIMIT = Duration.ofSeconds(12);

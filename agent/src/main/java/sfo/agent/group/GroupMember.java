@@ -182,8 +182,10 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
                         ShowSaga.class,
                         (state, c) -> Effect()
                                 .none()
-                                .thenRun(s ->
-                                        sagas.show(c.saga(), saga -> c.reply().complete(SagaViews.view(saga)))))
+                                .thenRun(s -> sagas.show(
+                                        c.saga(),
+                                        saga -> saga.opened()
+                                                .ifPresent(opened -> c.reply().complete(SagaViews.view(saga))))))
                 .onCommand(
                         ShowCheckpoint.class,
                         (state, c) -> Effect()

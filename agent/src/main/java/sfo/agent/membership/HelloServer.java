@@ -23,6 +23,7 @@ import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import sfo.agent.startup.HttpLimits;
 import sfo.agent.tls.Tls;
 import sfo.protocol.json.Json;
 import sfo.protocol.peer.Hello;
@@ -40,11 +41,7 @@ public final class HelloServer implements AutoCloseable {
     private static final int MAX_REQUEST_BYTES = 64 << 10;
 
     static {
-        // seconds; one that connects and then says nothing must not keep a thread
-        System.setProperty("sun.net.httpserver.maxReqTime", "5");
-        System.setProperty("sun.net.httpserver.maxRspTime", "20");
-        // how often it looks for those; each look wakes a thread
-        System.setProperty("sun.net.httpserver.timerMillis", "5000");
+        HttpLimits.apply();
     }
 
     private final HttpsServer server;

@@ -32,4 +32,8 @@ public interface Operations {
     ServiceOperations services();
 
     BackupOperations backups();
+
+    MonitoringOperations monitoring();
+
+    AlertOperations alerts();
 }

@@ -13,12 +13,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import sfo.agent.operations.AlertOperations;
 import sfo.agent.operations.ApplianceOperations;
 import sfo.agent.operations.BackupOperations;
 import sfo.agent.operations.CertificateOperations;
 import sfo.agent.operations.FailoverOperations;
 import sfo.agent.operations.GroupOperations;
 import sfo.agent.operations.GrowthOperations;
+import sfo.agent.operations.MonitoringOperations;
 import sfo.agent.operations.MoveOperations;
 import sfo.agent.operations.Operations;
 import sfo.agent.operations.PackageOperations;
@@ -510,6 +512,16 @@ public final class FakeOperations
     @Override
     public FailoverOperations failovers() {
         return this;
+    }
+
+    @Override
+    public MonitoringOperations monitoring() {
+        throw new UnsupportedOperationException("no command observes");
+    }
+
+    @Override
+    public AlertOperations alerts() {
+        return new FakeAlerts();
     }
 
     @Override

@@ -77,6 +77,36 @@ final class Section {
         return object.get(key) != null;
     }
 
+    boolean hasAny(String one, String other) {
+        boolean first = has(one);
+        return has(other) || first;
+    }
+
+    /** A list of texts of that form; empty if the key is missing. */
+    List<String> texts(String key, Pattern form, String expected) {
+        List<String> texts = new ArrayList<>();
+        for (ConfigValue value : has(key) ? list(key, expected) : List.<ConfigValue>of()) {
+            if (form.matcher(shown(value)).matches()) {
+                texts.add(shown(value));
+            } else {
+                note(value, key, shown(value), expected);
+            }
+        }
+        return List.copyOf(texts);
+    }
+
+    /** As {@link #texts}, for values that must not appear in an error message. */
+    List<String> secretTexts(String key, String expected) {
+        if (!has(key)) {
+            return List.of();
+        }
+        if (object.get(key) instanceof ConfigList list) {
+            return list.stream().map(Section::shown).toList();
+        }
+        problem(key, expected, "(not shown)");
+        return List.of();
+    }
+
     /** Relative to the settings file. */
     Path path(String key) {
         String text =

@@ -37,7 +37,8 @@ public record Settings(
         long resyncLimit,
         Duration snapshotEvery,
         boolean kernelNbd,
-        Joining joining) {
+        Joining joining,
+        Monitoring monitoring) {
     /** Where nothing else is said. */
     public static final Duration SNAPSHOT_EVERY = Duration.ofSeconds(30);
 
@@ -74,7 +75,8 @@ public record Settings(
                 resyncLimit,
                 snapshotEvery,
                 kernelNbd,
-                new Joining(Optional.empty(), Optional.empty(), Joining.PORT));
+                new Joining(Optional.empty(), Optional.empty(), Joining.PORT),
+                Monitoring.OFF);
     }
 
     /** Of an agent that can serve. */
@@ -126,7 +128,8 @@ public record Settings(
                 resyncLimit,
                 snapshotEvery,
                 kernelNbd,
-                joining);
+                joining,
+                monitoring);
     }
 
     /**

@@ -144,6 +144,7 @@ public final class SettingsFile {
                 ? sfo.duration("snapshot-every", Duration.ofSeconds(1))
                 : Settings.SNAPSHOT_EVERY;
         boolean kernelNbd = !sfo.has("kernel-nbd") || sfo.flag("kernel-nbd");
+        Monitoring monitoring = MonitoringSections.read(sfo.section("http"), sfo.section("alerts"));
         sfo.unknownKeys();
         return new Settings(
                 appliance,
@@ -161,7 +162,8 @@ public final class SettingsFile {
                 resyncLimit,
                 snapshotEvery,
                 kernelNbd,
-                joining);
+                joining,
+                monitoring);
     }
 
     private static Settings.Joining joining(Section section, Settings.Endpoint endpoint) {

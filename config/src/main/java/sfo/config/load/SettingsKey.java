@@ -97,13 +97,62 @@ public enum SettingsKey {
             "The config backup interval. A backup is also sent on every change"),
     BACKUPS_KEEP(Area.REPLICATION, "backups.keep", "`20`", "Backups retained per appliance, 2 to 10,000"),
     BACKUPS_VERIFY_EVERY(
-            Area.REPLICATION, "backups.verify-every", "`1h`", "The interval at which stored backups are verified");
+            Area.REPLICATION, "backups.verify-every", "`1h`", "The interval at which stored backups are verified"),
+    HTTP_LISTEN(
+            Area.MONITORING,
+            "http.listen",
+            "Unset",
+            "The address and port of the [HTTP server](monitoring.md#http), such as `\"127.0.0.1:7802\"`"),
+    HTTP_NAMES(
+            Area.MONITORING,
+            "http.names",
+            "Empty",
+            "Host names that clients use in URLs. IP addresses and `localhost` are always accepted"),
+    HTTP_TOKEN_FILE(
+            Area.MONITORING,
+            "http.token-file",
+            "Unset",
+            "A file with mode 0600 that holds the token. Required beyond loopback"),
+    HTTP_CERTIFICATE(
+            Area.MONITORING,
+            "http.certificate",
+            "Unset",
+            "The server's PEM certificate and chain. Required beyond loopback"),
+    HTTP_KEY(Area.MONITORING, "http.key", "Unset", "The certificate's key, as PKCS#8 PEM"),
+    ALERTS_WEBHOOKS(
+            Area.MONITORING,
+            "alerts.webhooks",
+            "Empty",
+            "URLs that receive each [alert](monitoring.md#alerts) as JSON"),
+    ALERTS_COMMAND(
+            Area.MONITORING,
+            "alerts.command",
+            "Empty",
+            "A program's absolute path and its arguments. It is run for each alert"),
+    ALERTS_VOLUME_FULL_PERCENT(
+            Area.MONITORING,
+            "alerts.volume-full-percent",
+            "`90`",
+            "The usage at which a volume is reported as nearly full"),
+    ALERTS_MAIL_TO(Area.MONITORING, "alerts.mail.to", "Empty", "The recipients. Mail is sent only if there is one"),
+    ALERTS_MAIL_FROM(Area.MONITORING, "alerts.mail.from", "The first recipient", "The sender"),
+    ALERTS_MAIL_SERVER(Area.MONITORING, "alerts.mail.server", "`localhost`", "The SMTP server"),
+    ALERTS_MAIL_PORT(Area.MONITORING, "alerts.mail.port", "`25`", "Its port"),
+    ALERTS_MAIL_SECURITY(
+            Area.MONITORING,
+            "alerts.mail.security",
+            "`none`",
+            "`none`, `starttls` or `tls`. The server's certificate is verified"),
+    ALERTS_MAIL_USER(Area.MONITORING, "alerts.mail.user", "Unset", "The user name, if the server requires a login"),
+    ALERTS_MAIL_PASSWORD_FILE(
+            Area.MONITORING, "alerts.mail.password-file", "Unset", "A file with mode 0600 that holds the password");
 
     /** A section of the manual's page. */
     public enum Area {
         APPLIANCE("This appliance"),
         PEERS("Peers"),
-        REPLICATION("Replication and backups");
+        REPLICATION("Replication and backups"),
+        MONITORING("HTTP and alerts");
 
         private final String title;
 

@@ -71,7 +71,7 @@ class SettingsKeyTest {
     }
 
     /** The phrase for a default that is not a literal, or "" if the loaded value does not match it. */
-    private static String describedDefault(SettingsKey key, Settings loaded) {
+    private String describedDefault(SettingsKey key, Settings loaded) throws IOException {
         Settings.Peer peer = loaded.peers().get(0);
         Settings.Fence fence = peer.fence().orElseThrow();
         return switch (key) {
@@ -86,6 +86,19 @@ class SettingsKeyTest {
             case MIRROR_ADDRESS ->
                 loaded.mirrorAddress().equals(loaded.endpoint().host()) ? "Same as `endpoint.host`" : "";
             case RESYNC_LIMIT -> loaded.resyncLimit() == 0 ? "Unlimited" : "";
+            case HTTP_LISTEN,
+                    HTTP_TOKEN_FILE,
+                    HTTP_CERTIFICATE,
+                    HTTP_KEY,
+                    ALERTS_MAIL_USER,
+                    ALERTS_MAIL_PASSWORD_FILE -> loaded.monitoring().equals(Monitoring.OFF) ? "Unset" : "";
+            case HTTP_NAMES, ALERTS_WEBHOOKS, ALERTS_COMMAND, ALERTS_MAIL_TO ->
+                loaded.monitoring().equals(Monitoring.OFF) ? "Empty" : "";
+            case ALERTS_MAIL_FROM -> {
+                Config mail =
+                        MINIMAL.withValue("alerts.mail.to", ConfigValueFactory.fromIterable(List.of("x@y", "z@y")));
+                yield load(mail).monitoring().mail().orElseThrow().from().equals("x@y") ? "The first recipient" : "";
+            }
             default -> throw new AssertionError("add a check for the default of " + key.key());
         };
     }
@@ -110,5 +123,23 @@ class SettingsKeyTest {
                 .root()
                 .render(ConfigRenderOptions.concise());
         return SettingsFile.load(Files.writeString(directory.resolve("sfo.conf"), text));
+    }
+
+    @Test
+    void httpBeyondLoopbackNeedsTlsAndAToken() throws IOException {
+        assertThat(load(with("http.listen", "[::1]:7802")).monitoring().http()).isPresent();
+        assertThat(onlyProblem(with("http.listen", "0.0.0.0:7802")).expected()).contains("token-file");
+        assertThat(onlyProblem(with("http.listen", "127.0.0.1:78020")).value()).isEqualTo("127.0.0.1:78020");
+        assertThat(onlyProblem(with("http.listen", "7802")).expected()).contains("127.0.0.1:7802");
+    }
+
+    @Test
+    void anInvalidWebhookIsReportedWithoutItsSecret() {
+        assertThat(errors(with("alerts.webhooks", "https://chat.test/SECRET")))
+                .hasMessageContaining("a list")
+                .hasMessageNotContaining("SECRET");
+        assertThat(errors(MINIMAL.withValue(
+                        "alerts.webhooks", ConfigValueFactory.fromIterable(List.of("chat.test/SECRET")))))
+                .hasMessageNotContaining("SECRET");
     }
 }

@@ -18,6 +18,15 @@ public final class SecretFile {
 
     private SecretFile() {}
 
+    /** The first line that is not blank, without a byte order mark or surrounding spaces. */
+    public static String firstLine(Path file) throws HostException {
+        return lines(file).stream()
+                .map(line -> line.replace("\uFEFF", "").strip())
+                .filter(line -> !line.isEmpty())
+                .findFirst()
+                .orElseThrow(() -> new HostException(file + " is empty; expected the secret on its first line"));
+    }
+
     /** @throws HostException if it can't be read, or others can read it too; it has nothing of what is in the file */
     public static List<String> lines(Path file) throws HostException {
         try {

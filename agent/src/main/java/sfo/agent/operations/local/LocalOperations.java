@@ -4,12 +4,14 @@ import java.util.Optional;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.join.JoinService;
 import sfo.agent.join.Renewals;
+import sfo.agent.operations.AlertOperations;
 import sfo.agent.operations.ApplianceOperations;
 import sfo.agent.operations.BackupOperations;
 import sfo.agent.operations.CertificateOperations;
 import sfo.agent.operations.FailoverOperations;
 import sfo.agent.operations.GroupOperations;
 import sfo.agent.operations.GrowthOperations;
+import sfo.agent.operations.MonitoringOperations;
 import sfo.agent.operations.MoveOperations;
 import sfo.agent.operations.Operations;
 import sfo.agent.operations.PackageOperations;
@@ -36,15 +38,20 @@ public record LocalOperations(
         ShareOperations shares,
         TargetOperations targets,
         ServiceOperations services,
-        BackupOperations backups)
+        BackupOperations backups,
+        MonitoringOperations monitoring,
+        AlertOperations alerts)
         implements Operations {
-    public static Operations of(AgentContext agent, GroupsPart part, Optional<JoinService> join) {
+    public static Operations of(
+            AgentContext agent, GroupsPart part, Optional<JoinService> join, AlertOperations alerts) {
         GroupAccess access = new GroupAccess(agent, part);
         HealthChecks health = new HealthChecks(part, access);
         Discovery discovery = new Discovery(part.runner(), access);
         LocalAppliance appliance = new LocalAppliance(agent, part, access, health, discovery);
         LocalVolumes volumes = new LocalVolumes(agent, part, access);
         LocalShares shares = new LocalShares(part, access);
+        LocalServices services = new LocalServices(part, access, appliance);
+        LocalBackups backups = new LocalBackups(agent, part, access, health, shares);
         return new LocalOperations(
                 appliance,
                 new LocalGroups(part, access, new MemberChanges(access, volumes)),
@@ -62,7 +69,9 @@ public record LocalOperations(
                         join),
                 shares,
                 new LocalTargets(part, access),
-                new LocalServices(part, access, appliance),
-                new LocalBackups(agent, part, access, health, shares));
+                services,
+                backups,
+                new LocalMonitoring(agent, part, access, health, appliance, services, backups),
+                alerts);
     }
 }

@@ -1,0 +1,68 @@
+package sfo.agent.monitor;
+
+import jakarta.mail.MessagingException;
+import jakarta.mail.Session;
+import jakarta.mail.Transport;
+import jakarta.mail.internet.MimeMessage;
+import java.io.IOException;
+import java.util.Objects;
+import java.util.Properties;
+import org.eclipse.angus.mail.smtp.SMTPAddressFailedException;
+import org.eclipse.angus.mail.smtp.SMTPSendFailedException;
+import sfo.config.load.Monitoring;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.SecretFile;
+
+/** Sends each message as plain-text mail through an SMTP server. */
+record Mailer(Monitoring.Mail settings) implements Channel {
+    @Override
+    public String name() {
+        return "mail " + settings.server() + ":" + settings.port();
+    }
+
+    @Override
+    public void send(Message message) throws IOException {
+        try {
+            MimeMessage mail = new MimeMessage(Session.getInstance(properties(message.appliance())));
+            mail.setFrom(settings.from());
+            mail.setRecipients(jakarta.mail.Message.RecipientType.TO, String.join(",", settings.to()));
+            mail.setSubject(message.title().replaceAll("\\R", " "), "UTF-8");
+            mail.setHeader("Auto-Submitted", "auto-generated");
+            mail.setText(message.text() + "\n\nReported at " + message.at() + "\n", "UTF-8");
+            if (settings.login().isPresent()) {
+                Monitoring.Login login = settings.login().get();
+                Transport.send(mail, login.user(), SecretFile.firstLine(login.passwordFile()));
+            } else {
+                Transport.send(mail);
+            }
+        } catch (MessagingException e) {
+            Exception cause = Objects.requireNonNullElse(e.getNextException(), e);
+            String why = (e.getMessage() + (cause == e ? "" : ": " + cause.getMessage())).strip();
+            int code = cause instanceof SMTPAddressFailedException refused
+                    ? refused.getReturnCode()
+                    : e instanceof SMTPSendFailedException refused ? refused.getReturnCode() : 0;
+            throw code >= 500 ? new Channel.Rejected(why) : new IOException(why, e);
+        } catch (HostException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    private Properties properties(String appliance) {
+        Properties smtp = new Properties();
+        String limit = String.valueOf(LIMIT.toMillis());
+        String starttls = String.valueOf(settings.security() == Monitoring.Security.STARTTLS);
+        smtp.setProperty("mail.smtp.host", settings.server());
+        smtp.setProperty("mail.smtp.port", String.valueOf(settings.port()));
+        smtp.setProperty("mail.smtp.connectiontimeout", limit);
+        smtp.setProperty("mail.smtp.timeout", limit);
+        smtp.setProperty("mail.smtp.starttls.enable", starttls);
+        smtp.setProperty("mail.smtp.starttls.required", starttls);
+        smtp.setProperty("mail.smtp.ssl.enable", String.valueOf(settings.security() == Monitoring.Security.TLS));
+        smtp.setProperty("mail.smtp.ssl.checkserveridentity", "true");
+        smtp.setProperty("mail.smtp.sendpartial", "true");
+        // Without these two, the library looks up this host's name, which can hang during an outage.
+        smtp.setProperty("mail.smtp.localhost", appliance);
+        smtp.setProperty("mail.from", settings.from());
+        return smtp;
+    }
+}

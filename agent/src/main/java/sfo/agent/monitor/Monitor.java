@@ -1,0 +1,218 @@
+package sfo.agent.monitor;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.agent.operations.AlertOperations;
+import sfo.agent.operations.MonitoringOperations;
+import sfo.agent.rules.alert.ActiveAlert;
+import sfo.agent.rules.alert.Alert;
+import sfo.agent.rules.alert.AlertRules;
+import sfo.agent.rules.alert.AlertTracker;
+import sfo.agent.rules.alert.Notice;
+import sfo.agent.rules.alert.Observation;
+import sfo.config.load.Monitoring;
+import sfo.config.load.Settings;
+import sfo.ops.exec.Exec;
+import sfo.protocol.control.Views;
+
+/**
+ * Observes the appliance whenever its state changes, and sends the resulting alerts. It runs on its own threads, outside
+ * the actor system, so it also reports an agent whose actors are stuck.
+ */
+public final class Monitor implements AlertOperations, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Monitor.class);
+    private static final Duration TICK = Duration.ofMillis(500);
+    private static final Duration REFRESH = Duration.ofSeconds(30);
+    private static final Duration LIMIT = Duration.ofSeconds(10);
+
+    private final Settings settings;
+    private final AlertRules rules;
+    private final AlertFile file;
+    private final List<Channel> channels = new ArrayList<>();
+    private final List<Outbox> outboxes;
+    private final ScheduledExecutorService clock =
+            Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "monitor"));
+    private final long started = millis();
+    private final Instant startedAt = Instant.now();
+
+    private volatile AlertTracker tracker = AlertTracker.of(List.of(), started);
+    private volatile Optional<Observation> latest = Optional.empty();
+
+    private volatile long observed;
+    private volatile Optional<Alert> fault = Optional.empty();
+
+    // Used only on the clock's thread.
+    private final Map<String, Instant> ended = new HashMap<>();
+    private final Set<String> seenUp = new HashSet<>();
+    private Object fingerprint = "";
+    private List<Alert> conditions = List.of();
+
+    public Monitor(Settings settings) {
+        Monitoring monitoring = settings.monitoring();
+        this.settings = settings;
+        this.rules = new AlertRules(
+                monitoring.volumeFullPercent(), settings.backups().every());
+        this.file = new AlertFile(settings.data().resolve("alerts.json"));
+        monitoring.webhooks().forEach(url -> channels.add(new Webhook(url)));
+        monitoring.mail().ifPresent(mail -> channels.add(new Mailer(mail)));
+        if (!monitoring.command().isEmpty()) {
+            channels.add(new LocalCommand(monitoring.command(), new Exec()));
+        }
+        this.outboxes = channels.stream()
+                .map(channel -> new Outbox(channel, Duration.ofSeconds(1)))
+                .toList();
+    }
+
+    /** @param source throws while the actor system is not running */
+    public void start(Supplier<MonitoringOperations> source) {
+        if (settings.monitoring().isOn()) {
+            tracker = AlertTracker.of(file.read(), started);
+            outboxes.forEach(Outbox::start);
+            var unused = clock.scheduleWithFixedDelay(
+                    () -> tick(source), TICK.toMillis(), TICK.toMillis(), TimeUnit.MILLISECONDS);
+        }
+    }
+
+    /** Empty before the first observation, and while the state cannot be determined. */
+    public Optional<Observation> latest() {
+        return latest.filter(
+                seen -> millis() - observed < REFRESH.plus(LIMIT).plus(LIMIT).toMillis());
+    }
+
+    /** Raises an alert that lasts until the agent restarts. */
+    public void reportFault(String why) {
+        fault = Optional.of(new Alert(
+                Alert.Kind.MONITORING_FAILED,
+                "http",
+                Alert.Severity.WARNING,
+                "the dashboard and metrics are unavailable",
+                why + "; correct this, then restart the agent",
+                "systemctl restart sfo-agent"));
+    }
+
+    private void tick(Supplier<MonitoringOperations> source) {
+        List<Alert> holding;
+        try {
+            observe(source.get());
+            holding = conditions;
+        } catch (ExecutionException | TimeoutException | RuntimeException e) {
+            // What was last known stays raised.
+            Alert failure = AlertRules.monitoringFailed(
+                    settings.appliance(), String.valueOf(Objects.requireNonNullElse(e.getCause(), e)));
+            holding = Stream.concat(conditions.stream(), Stream.of(failure)).toList();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return;
+        }
+        AlertTracker.Result result =
+                tracker.on(Stream.concat(holding.stream(), fault.stream()).toList(), millis(), Instant.now());
+        tracker = result.next();
+        result.notices().forEach(this::send);
+        if (!result.notices().isEmpty()) {
+            file.write(tracker.active());
+        }
+    }
+
+    private void observe(MonitoringOperations source)
+            throws InterruptedException, ExecutionException, TimeoutException {
+        Object now = source.fingerprint().toCompletableFuture().get(LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+        if (now.equals(fingerprint) && millis() - observed < REFRESH.toMillis()) {
+            return;
+        }
+        Observation seen = source.observe().toCompletableFuture().get(LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+        fingerprint = now;
+        observed = millis();
+        latest = Optional.of(seen);
+        seen.status().members().stream()
+                .map(Views.MemberView::appliance)
+                .filter(name -> !seen.down().contains(name))
+                .forEach(seenUp::add);
+        boolean starting = observed - started < AlertTracker.STARTUP_MILLIS;
+        conditions = rules.conditions(seen).stream()
+                .filter(alert ->
+                        !starting || alert.kind() != Alert.Kind.APPLIANCE_DOWN || seenUp.contains(alert.subject()))
+                .toList();
+        AlertRules.ended(seen, ended).stream()
+                .filter(notice -> notice.since().isAfter(startedAt))
+                .forEach(this::send);
+        seen.operations().forEach(saga -> saga.ended().ifPresent(at -> ended.put(saga.id(), at)));
+    }
+
+    private void send(Notice notice) {
+        Message message = Message.of(settings.appliance(), notice);
+        outboxes.forEach(outbox -> outbox.add(message));
+        LOG.info("{}", message.title());
+    }
+
+    @Override
+    public Optional<List<ActiveAlert>> active() {
+        return settings.monitoring().isOn() ? Optional.of(tracker.active()) : Optional.empty();
+    }
+
+    @Override
+    public CompletionStage<List<AlertOperations.Delivery>> test() {
+        Alert alert = new Alert(
+                Alert.Kind.TEST,
+                settings.appliance(),
+                Alert.Severity.INFO,
+                "test alert",
+                "An administrator ran sfo alert test. Nothing is wrong.",
+                "");
+        Message message = Message.of(settings.appliance(), new Notice(Notice.State.EVENT, alert, Instant.now()));
+        List<CompletableFuture<AlertOperations.Delivery>> all = channels.stream()
+                .map(channel -> CompletableFuture.supplyAsync(
+                        () -> deliver(channel, message),
+                        task -> daemon(task, "alert test").start()))
+                .toList();
+        return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
+                .thenApply(done -> all.stream().map(CompletableFuture::join).toList());
+    }
+
+    private static AlertOperations.Delivery deliver(Channel channel, Message message) {
+        try {
+            channel.send(message);
+            return new AlertOperations.Delivery(channel.name(), "");
+        } catch (java.net.UnknownHostException e) {
+            return new AlertOperations.Delivery(channel.name(), "unknown host " + e.getMessage());
+        } catch (IOException e) {
+            return new AlertOperations.Delivery(
+                    channel.name(), Objects.requireNonNullElse(e.getMessage(), e.toString()));
+        }
+    }
+
+    private static Thread daemon(Runnable task, String name) {
+        Thread thread = new Thread(task, name);
+        thread.setDaemon(true);
+        return thread;
+    }
+
+    private static long millis() {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+    }
+
+    @Override
+    public void close() {
+        clock.shutdownNow();
+        outboxes.forEach(Outbox::close);
+    }
+}

@@ -1,0 +1,41 @@
+package sfo.agent.rules.alert;
+
+/**
+ * A condition that needs an administrator. Its kind and subject identify it.
+ *
+ * @param subject an appliance, {@code GROUP} or {@code GROUP/NAME}
+ * @param command what to type next, on the appliance that sent the alert
+ */
+public record Alert(Kind kind, String subject, Severity severity, String summary, String detail, String command) {
+    public enum Severity {
+        CRITICAL,
+        WARNING,
+        INFO
+    }
+
+    /** The names are part of the JSON that receivers get. */
+    public enum Kind {
+        APPLIANCE_DOWN(0),
+        GROUP_NOT_SERVED(10),
+        MIRROR_DEGRADED(15),
+        FAILOVER_NOT_READY(30),
+        VOLUME_FULL(0),
+        BACKUP_STALE(60),
+        SERVICE_FAILED(0),
+        CERTIFICATE_EXPIRING(0),
+        MONITORING_FAILED(30),
+        OPERATION_ENDED(0),
+        TEST(0);
+
+        /** How long the condition must hold first, so that ordinary transitions raise no alert. */
+        final int delaySeconds;
+
+        Kind(int delaySeconds) {
+            this.delaySeconds = delaySeconds;
+        }
+    }
+
+    String key() {
+        return kind + " " + subject;
+    }
+}

@@ -1,0 +1,313 @@
+package sfo.agent.rules.alert;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import sfo.agent.rules.alert.Alert.Kind;
+import sfo.agent.rules.alert.Alert.Severity;
+import sfo.agent.rules.definition.SkipRules;
+import sfo.agent.rules.group.GroupViews;
+import sfo.agent.rules.readiness.ReadinessRules;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ServiceRun;
+
+/** Finds the conditions that need an administrator, as far as one appliance can tell. */
+public record AlertRules(int volumeFullPercent, Duration backupInterval) {
+    private static final Duration CERTIFICATE_NOTICE = Duration.ofDays(30);
+    private static final Set<String> NOT_SERVED = Set.of("NOT-SERVED", SkipRules.OFFLINE);
+    private static final int REASONS_SHOWN = 5;
+
+    /** A group's heartbeats tell within seconds. The cluster's slower view covers appliances that share no group. */
+    public static List<String> down(List<Views.MemberView> members, List<GroupViews.Known> groups) {
+        return members.stream()
+                .filter(member -> !member.self() && isDown(member, groups))
+                .map(Views.MemberView::appliance)
+                .toList();
+    }
+
+    private static boolean isDown(Views.MemberView member, List<GroupViews.Known> groups) {
+        String name = member.appliance();
+        List<GroupViews.Known> heardBefore = groups.stream()
+                .filter(k ->
+                        k.state().definition().filter(d -> d.hasVoter(name)).isPresent())
+                .filter(k -> k.heard().contains(name) || k.state().lastSigns().containsKey(name))
+                .toList();
+        return heardBefore.isEmpty()
+                ? List.of("unreachable", "down", "absent").contains(member.state())
+                : heardBefore.stream().noneMatch(k -> k.heard().contains(name));
+    }
+
+    public List<Alert> conditions(Observation seen) {
+        List<Alert> alerts = new ArrayList<>();
+        seen.down().forEach(appliance -> alerts.add(applianceDown(seen, appliance)));
+        for (Views.GroupView group : seen.status().groups()) {
+            if (group.state() != Views.GroupState.WITNESS) {
+                notServed(seen, group).ifPresent(alerts::add);
+                group.mirrors().forEach(mirror -> degraded(group, mirror).ifPresent(alerts::add));
+                if (isStandby(seen, group)) {
+                    notReady(seen, group).ifPresent(alerts::add);
+                    staleBackup(seen, group).ifPresent(alerts::add);
+                }
+            }
+        }
+        seen.usage().forEach(usage -> full(usage).ifPresent(alerts::add));
+        seen.services().forEach(service -> failed(service).ifPresent(alerts::add));
+        certificate(seen).ifPresent(alerts::add);
+        return alerts;
+    }
+
+    private static boolean isStandby(Observation seen, Views.GroupView group) {
+        return !group.claim().isNone()
+                && group.state() != Views.GroupState.WITNESS
+                && !group.claim().appliance().equals(seen.status().appliance());
+    }
+
+    private static Alert applianceDown(Observation seen, String appliance) {
+        List<Views.GroupView> orphaned = seen.status().groups().stream()
+                .filter(group -> group.claim().appliance().equals(appliance))
+                .toList();
+        String detail = seen.status().appliance() + " receives no heartbeats from " + appliance + ". "
+                + (orphaned.isEmpty()
+                        ? "No group is active on " + appliance + "."
+                        : orphaned.stream().map(group -> verdict(seen, group)).collect(Collectors.joining("\n")));
+        String command = orphaned.stream()
+                .filter(group -> isStandby(seen, group))
+                .map(group -> command(seen, group))
+                .collect(Collectors.joining("; "));
+        return new Alert(
+                Kind.APPLIANCE_DOWN,
+                appliance,
+                orphaned.isEmpty() ? Severity.WARNING : Severity.CRITICAL,
+                appliance + " is down",
+                detail,
+                command.isEmpty() ? "sfo status" : command);
+    }
+
+    private static String verdict(Observation seen, Views.GroupView group) {
+        String name = group.definition().name();
+        Views.CheckView check = seen.readiness().get(name);
+        if (check == null) {
+            return "Group " + name + " was active there. To see whether it can fail over, on a standby, run: sfo check "
+                    + name;
+        }
+        String outcome = !check.ready()
+                ? "would be refused"
+                : check.lossless() ? "would proceed and lose no write" : "may lose writes and requires --accept-loss";
+        return "A failover of group " + name + " to " + seen.status().appliance() + " " + outcome + "."
+                + explained(obstacles(check));
+    }
+
+    /** Never with {@code --accept-loss}: that is the administrator's decision, and a refused failover explains it. */
+    private static String command(Observation seen, Views.GroupView group) {
+        String name = group.definition().name();
+        Views.CheckView check = seen.readiness().get(name);
+        return (check != null && check.ready() ? "sfo failover " : "sfo check ") + name;
+    }
+
+    private static List<Reason> obstacles(Views.CheckView check) {
+        return check.reasons().stream()
+                .filter(reason -> reason.weight() != Reason.Weight.WARNS)
+                .toList();
+    }
+
+    private static String explained(List<Reason> reasons) {
+        return reasons.stream()
+                        .limit(REASONS_SHOWN)
+                        .map(reason -> "\n" + reason.code() + ": " + reason.text() + " (" + reason.mend() + ")")
+                        .collect(Collectors.joining())
+                + (reasons.size() > REASONS_SHOWN ? "\nand " + (reasons.size() - REASONS_SHOWN) + " more" : "");
+    }
+
+    private static Optional<Alert> notServed(Observation seen, Views.GroupView group) {
+        String name = group.definition().name();
+        String active = group.claim().appliance();
+        List<Reason> broken = group.reasons().stream()
+                .filter(reason -> NOT_SERVED.contains(reason.code()))
+                .toList();
+        String summary = "group " + name + " is not served";
+        String detail;
+        String command = "sfo status " + name;
+        if (group.state() == Views.GroupState.NEEDS_ATTENTION) {
+            summary = "group " + name + " needs attention";
+            detail = group.waiting().isEmpty()
+                    ? "An operation could not be completed or rolled back."
+                    : "It waits " + group.waiting();
+        } else if (group.operation().isPresent() || group.claim().isNone()) {
+            return Optional.empty();
+        } else if (seen.down().contains(active)) {
+            detail = "Its active appliance " + active + " is down. " + verdict(seen, group);
+            command = command(seen, group);
+        } else if (isStandby(seen, group)) {
+            return Optional.empty();
+        } else if (!group.servedHere() || !group.waiting().isEmpty()) {
+            detail = group.waiting().isEmpty()
+                    ? "Its resources are not running on " + active + "."
+                    : "State: " + group.waiting();
+        } else if (!broken.isEmpty()) {
+            summary = "group " + name + " is not fully served";
+            detail = "Clients cannot use some resources." + explained(broken);
+        } else {
+            return Optional.empty();
+        }
+        return Optional.of(new Alert(Kind.GROUP_NOT_SERVED, name, Severity.CRITICAL, summary, detail, command));
+    }
+
+    private static Optional<Alert> degraded(Views.GroupView group, MirrorState mirror) {
+        String name = mirror.group() + "/" + mirror.volume();
+        boolean replicated = group.definition()
+                .volume(mirror.volume())
+                .filter(v -> v.kind().hasReplica())
+                .isPresent();
+        boolean stopped = mirror.sync() == MirrorState.Sync.BLOCKED || mirror.sync() == MirrorState.Sync.FAILED;
+        if (!group.servedHere() || !replicated || mirror.sync() == MirrorState.Sync.REPLICATING) {
+            return Optional.empty();
+        }
+        return Optional.of(new Alert(
+                Kind.MIRROR_DEGRADED,
+                name,
+                stopped ? Severity.CRITICAL : Severity.WARNING,
+                "the mirror of " + name + " is degraded",
+                "Its state is " + mirror.sync() + (mirror.detail().isEmpty() ? "." : ": " + mirror.detail()),
+                "sfo cdp show " + name));
+    }
+
+    /** A volume that loses writes by design is the administrator's choice, and no news. */
+    private static Optional<Alert> notReady(Observation seen, Views.GroupView group) {
+        String name = group.definition().name();
+        return Optional.ofNullable(seen.readiness().get(name))
+                .map(check -> obstacles(check).stream()
+                        .filter(reason -> !List.of(ReadinessRules.BY_SNAPSHOTS, "MIRROR-ASYNC")
+                                .contains(reason.code()))
+                        .toList())
+                .filter(reasons -> !reasons.isEmpty())
+                .map(reasons -> new Alert(
+                        Kind.FAILOVER_NOT_READY,
+                        name,
+                        Severity.WARNING,
+                        "group " + name + " is not ready to fail over",
+                        explained(reasons).strip(),
+                        "sfo check " + name));
+    }
+
+    private Optional<Alert> staleBackup(Observation seen, Views.GroupView group) {
+        String active = group.claim().appliance();
+        Optional<Instant> newest = group.backups().stream()
+                .filter(b -> b.good()
+                        && b.appliance().equals(active)
+                        && b.keptBy().equals(seen.status().appliance()))
+                .map(Views.BackupView::made)
+                .findFirst();
+        if (newest.filter(made -> made.plus(backupInterval.multipliedBy(3)).isAfter(seen.at()))
+                .isPresent()) {
+            return Optional.empty();
+        }
+        return Optional.of(new Alert(
+                Kind.BACKUP_STALE,
+                active,
+                Severity.WARNING,
+                "the config backup of " + active + " is stale",
+                newest.map(made -> "The newest one here was made at " + made + ".")
+                        .orElse("The newest one here is damaged or missing."),
+                "sfo backup list"));
+    }
+
+    private Optional<Alert> full(Observation.VolumeUsage usage) {
+        String name = usage.group() + "/" + usage.volume();
+        long percent = (long) (100.0 * usage.usedBytes() / Math.max(1, usage.totalBytes()));
+        return percent < volumeFullPercent
+                ? Optional.empty()
+                : Optional.of(new Alert(
+                        Kind.VOLUME_FULL,
+                        name,
+                        percent >= 99 ? Severity.CRITICAL : Severity.WARNING,
+                        "volume " + name + " is " + percent + "% full",
+                        ((usage.totalBytes() - usage.usedBytes()) >> 20)
+                                + " MiB are free. Delete data, or enlarge the volume with sfo cdp grow.",
+                        "sfo cdp show " + name));
+    }
+
+    private static Optional<Alert> failed(Views.ServiceView service) {
+        String name = service.service().name();
+        return service.runs().stream()
+                .filter(run -> run.outcome() == ServiceRun.Outcome.DONE || run.outcome() == ServiceRun.Outcome.FAILED)
+                .findFirst()
+                .filter(run ->
+                        run.outcome() == ServiceRun.Outcome.FAILED && service.state() != Views.ServiceState.DISABLED)
+                .map(run -> new Alert(
+                        Kind.SERVICE_FAILED,
+                        service.group() + "/" + name,
+                        Severity.WARNING,
+                        "auto-service " + name + " of group " + service.group() + " failed",
+                        run.text(),
+                        "sfo auto show " + service.group() + " " + name));
+    }
+
+    private static Optional<Alert> certificate(Observation seen) {
+        boolean own = !seen.certificateExpiry().isAfter(seen.authorityExpiry());
+        Instant expiry = own ? seen.certificateExpiry() : seen.authorityExpiry();
+        String self = seen.status().appliance();
+        if (seen.at().plus(CERTIFICATE_NOTICE).isBefore(expiry)) {
+            return Optional.empty();
+        }
+        return Optional.of(new Alert(
+                Kind.CERTIFICATE_EXPIRING,
+                self,
+                seen.at().plus(Duration.ofDays(7)).isBefore(expiry) ? Severity.WARNING : Severity.CRITICAL,
+                (own ? "the certificate of " + self : "the CA's certificate") + " is valid only until " + expiry,
+                "After that, agents and mirrors cannot connect.",
+                "sfo cert renew"));
+    }
+
+    public static Alert monitoringFailed(String self, String why) {
+        return new Alert(
+                Kind.MONITORING_FAILED,
+                self,
+                Severity.CRITICAL,
+                "the agent cannot determine its own state",
+                why,
+                "sfo status");
+    }
+
+    /** The operations that have ended since {@code known}, by ID. An undo or move ends the same saga a second time. */
+    public static List<Notice> ended(Observation seen, Map<String, Instant> known) {
+        return seen.operations().stream()
+                .flatMap(saga -> saga.ended().filter(at -> !at.equals(known.get(saga.id()))).stream()
+                        .map(at -> new Notice(Notice.State.EVENT, ended(saga), at)))
+                .toList();
+    }
+
+    private static Alert ended(Views.SagaView saga) {
+        String kind = saga.kind().substring(saga.kind().lastIndexOf(' ') + 1);
+        boolean left = saga.kind().contains(",");
+        Severity severity = saga.state().equals("NEEDS_ATTENTION") ? Severity.CRITICAL : Severity.INFO;
+        String outcome = severity == Severity.CRITICAL
+                ? "needs attention"
+                : saga.state().equals("DONE")
+                        ? "succeeded"
+                        : "ended, and the group's resources are stopped on this appliance";
+        String detail =
+                left ? "" : "Started by " + saga.operator() + (saga.reason().isEmpty() ? "." : ": " + saga.reason());
+        List<String> failed = saga.steps().stream()
+                .filter(step -> !step.detail().isEmpty() && !saga.state().equals("DONE"))
+                .map(step -> step.title() + ": " + step.detail())
+                .toList();
+        return new Alert(
+                Kind.OPERATION_ENDED,
+                saga.group(),
+                severity,
+                kind + " of group " + saga.group() + " " + outcome,
+                Stream.of(List.of(detail), failed, saga.openItems())
+                        .flatMap(List::stream)
+                        .collect(Collectors.joining("\n"))
+                        .strip(),
+                "sfo history " + saga.group() + " -v");
+    }
+}

@@ -1,0 +1,28 @@
+package sfo.agent.rules.alert;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import sfo.protocol.control.Views;
+
+/**
+ * What this appliance knows at one moment, for alerts, metrics and the dashboard.
+ *
+ * @param down the appliances that send no heartbeats
+ * @param readiness by group; a group is missing if this appliance is its witness or an operation is in progress
+ * @param usage of the volumes that are mounted here and respond
+ * @param operations the last two of each group
+ */
+public record Observation(
+        Instant at,
+        Views.StatusView status,
+        List<String> down,
+        Map<String, Views.CheckView> readiness,
+        List<Views.ServiceView> services,
+        List<VolumeUsage> usage,
+        List<Views.SagaView> operations,
+        Instant certificateExpiry,
+        Instant authorityExpiry) {
+    /** @param totalBytes the used space plus the space that clients can still use */
+    public record VolumeUsage(String group, String volume, long usedBytes, long totalBytes) {}
+}

@@ -1,0 +1,117 @@
+package sfo.agent.web;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import sfo.agent.operations.Operations;
+import sfo.agent.rules.alert.ActiveAlert;
+import sfo.agent.rules.alert.Observation;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.peer.RemoteCommand;
+
+/**
+ * Maps paths to responses.
+ *
+ * @param operations throws while the actor system is not running
+ * @param commands runs a read-only command line
+ */
+public record Routes(
+        Supplier<Operations> operations,
+        Supplier<Optional<Observation>> observation,
+        Function<List<String>, RemoteCommand.Output> commands) {
+    private static final String API = "/api/v1/";
+    private static final Pattern FILE = Pattern.compile("/[a-z0-9-]+\\.(html|css|js|svg)");
+    private static final Map<String, String> TYPES = Map.of(
+            "html", "text/html; charset=utf-8",
+            "css", "text/css; charset=utf-8",
+            "js", "text/javascript; charset=utf-8",
+            "svg", "image/svg+xml");
+    /** A path segment that cannot be taken for an option or a file of arguments. */
+    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][\\w.-]{0,252}");
+    /** By the first segment and the number of further ones, the command that those are appended to. */
+    private static final Map<String, String> COMMANDS = Map.ofEntries(
+            Map.entry("status 0", "status"),
+            Map.entry("status 1", "status"),
+            Map.entry("members 0", "members"),
+            Map.entry("history 0", "history"),
+            Map.entry("history 1", "history"),
+            Map.entry("check 1", "check"),
+            Map.entry("plan 1", "plan"),
+            Map.entry("volumes 0", "cdp show"),
+            Map.entry("shares 0", "share list"),
+            Map.entry("targets 0", "target list"),
+            Map.entry("services 0", "auto list"),
+            Map.entry("backups 0", "backup list"),
+            Map.entry("backups 3", "backup diff"),
+            Map.entry("plugins 0", "plugin list"),
+            Map.entry("certificates 0", "cert show"),
+            Map.entry("alerts 0", "alert list"));
+
+    private record Overview(
+            @com.fasterxml.jackson.annotation.JsonUnwrapped Observation observation, List<ActiveAlert> alerts) {}
+
+    Response get(String path) throws IOException {
+        return switch (path) {
+            case "/" -> file("/index.html");
+            case "/healthz" -> observed(seen -> Response.text(200, "ok"));
+            case "/metrics" ->
+                observed(seen -> new Response(200, "text/plain; version=0.0.4; charset=utf-8", Metrics.render(seen)));
+            case API + "overview" ->
+                observed(seen -> Response.json(
+                        new Overview(seen, operations.get().alerts().active().orElse(List.of()))));
+            default ->
+                path.startsWith(API)
+                        ? command(List.of(path.substring(API.length()).split("/", -1)))
+                        : file(path);
+        };
+    }
+
+    private Response observed(Function<Observation, Response> answer) {
+        return observation
+                .get()
+                .map(answer)
+                .orElseGet(
+                        () -> Response.text(503, "The agent is starting, or cannot determine its state. See its log."));
+    }
+
+    private Response command(List<String> segments) {
+        String command = COMMANDS.get(segments.get(0) + " " + (segments.size() - 1));
+        if (command == null
+                || !segments.stream().allMatch(segment -> NAME.matcher(segment).matches())) {
+            return notFound();
+        }
+        List<String> arguments = new ArrayList<>(List.of(command.split(" ")));
+        arguments.addAll(segments.subList(1, segments.size()));
+        arguments.add("--json");
+        RemoteCommand.Output output = commands.apply(arguments);
+        if (output.out().isBlank()) {
+            return Response.text(503, output.err().strip());
+        }
+        // A check that finds an obstacle is still an answer.
+        boolean answered = output.exit() == ExitCode.DONE.code() || output.exit() == ExitCode.REFUSED.code();
+        int status = answered ? 200 : output.exit() == ExitCode.USAGE.code() ? 404 : 503;
+        return new Response(status, Response.JSON, output.out().getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static Response file(String path) throws IOException {
+        Matcher name = FILE.matcher(path);
+        try (InputStream in = name.matches() ? Routes.class.getResourceAsStream("/web" + path) : null) {
+            return in == null
+                    ? notFound()
+                    : new Response(200, Objects.requireNonNull(TYPES.get(name.group(1))), in.readAllBytes());
+        }
+    }
+
+    private static Response notFound() {
+        return Response.text(404, "Not found. Try /, /healthz, /metrics or /api/v1/status.");
+    }
+}
