@@ -89,6 +89,11 @@ public final class Bench implements Callable<Integer> {
             description = "instead, and always in namespaces: a client's pause in a move and in an undo")
     private boolean moves;
 
+    @Option(
+            names = "--monitoring",
+            description = "instead, and always in namespaces: the memory that HTTP costs, and the delay of an alert")
+    private boolean monitoring;
+
     private final Map<String, Figure> figures = new LinkedHashMap<>();
 
     private Bench() {}
@@ -118,6 +123,8 @@ public final class Bench implements Callable<Integer> {
             try (Disks lab = new Disks()) {
                 lab.measure(runs).forEach(figure -> figures.put(figure.name(), figure));
             }
+        } else if (monitoring) {
+            monitoring();
         } else if (moves) {
             moves();
         } else if (tickle) {
@@ -190,6 +197,23 @@ public final class Bench implements Callable<Integer> {
             }
         }
         compare(with, without);
+    }
+
+    private void monitoring() throws IOException, InterruptedException {
+        for (int run = 1; run <= runs; run++) {
+            System.err.println("monitoring " + run + " of " + runs);
+            double without;
+            try (MonitoredPair pair = new MonitoredPair(false)) {
+                pair.serve();
+                without = pair.residentMiB();
+            }
+            try (MonitoredPair pair = new MonitoredPair(true)) {
+                pair.serve();
+                add("agent: resident without HTTP", "MiB", without, 0);
+                add("agent: more with HTTP and alerts", "MiB", pair.residentMiB() - without, 20);
+                add("power cut to alert", "ms", pair.alertMillis(), 5000);
+            }
+        }
     }
 
     /** The first round is not counted: it loads the code of both directions. */

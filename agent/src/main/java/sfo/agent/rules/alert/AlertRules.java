@@ -292,7 +292,8 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
                 ? "needs attention"
                 : saga.state().equals("DONE")
                         ? "succeeded"
-                        : "ended, and the group's resources are stopped on this appliance";
+                        : left ? "ended on this appliance" : "was rolled back or stopped";
+        // The appliance that serves afterwards reports the outcome of an undo or move, as a handover or a resume.
         String detail =
                 left ? "" : "Started by " + saga.operator() + (saga.reason().isEmpty() ? "." : ": " + saga.reason());
         List<String> failed = saga.steps().stream()
