@@ -12,7 +12,6 @@ import sfo.agent.cli.render.OperationTables;
 import sfo.agent.cli.render.Render;
 import sfo.agent.cli.render.StatusPage;
 import sfo.agent.cli.render.Tables;
-import sfo.agent.operations.BackupOperations;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.Invalid;
@@ -20,7 +19,6 @@ import sfo.protocol.model.Names;
 
 /** The read-only subcommands: status, watch, members, history, checkpoint and plugin. */
 final class StatusCommands {
-    private static final long BACKUP_LIST_MILLIS = 500;
 
     private StatusCommands() {}
 
@@ -67,18 +65,8 @@ final class StatusCommands {
                     .text(session().console.width());
         }
 
-        /** Empty if the backups cannot be listed promptly: a slow disk must not delay the status. */
         private Optional<List<Views.BackupView>> backups() {
-            CompletableFuture<Optional<Object>> listed = CompletableFuture.completedFuture(
-                            operations().backups())
-                    .thenCompose(BackupOperations::listBackups)
-                    .thenApply(Answer::body)
-                    .exceptionally(e -> Optional.empty())
-                    .completeOnTimeout(Optional.empty(), BACKUP_LIST_MILLIS, TimeUnit.MILLISECONDS);
-            return session()
-                    .await(listed)
-                    .map(body -> ((List<?>) body)
-                            .stream().map(Views.BackupView.class::cast).toList());
+            return session().await(operations().backups().listPromptly());
         }
     }
 

@@ -1,7 +1,11 @@
 package sfo.agent.operations;
 
+import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
@@ -17,6 +21,17 @@ public interface BackupOperations {
 
     /** The body is a list of {@link Views.BackupView}. */
     CompletionStage<Answer> listBackups();
+
+    /** Empty if the backups cannot be listed within half a second: a slow disk must not delay a status or an alert. */
+    default CompletionStage<Optional<List<Views.BackupView>>> listPromptly() {
+        return CompletableFuture.completedFuture(this)
+                .thenCompose(BackupOperations::listBackups)
+                .thenApply(answer -> answer.body()
+                        .map(body -> ((List<?>) body)
+                                .stream().map(Views.BackupView.class::cast).toList()))
+                .exceptionally(e -> Optional.empty())
+                .completeOnTimeout(Optional.empty(), 500, TimeUnit.MILLISECONDS);
+    }
 
     /** The body is the {@link sfo.protocol.model.Inventory} in it. */
     CompletionStage<Answer> backup(String appliance, long sequence);

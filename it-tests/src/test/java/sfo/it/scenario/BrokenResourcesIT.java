@@ -17,7 +17,7 @@ class BrokenResourcesIT extends AdminScenario {
         expect(0, "a", "share create demo inner --smb --guest --path data/d1");
         expect(0, "a", "share create demo inner --nfs --path data/d1");
         expect(0, "a", "target create demo vm --size 16M --size 16M");
-        shell("a", "cd " + TANK + "; mv data/d1 data/moved; truncate -s 20M luns/vm-1; sync -f .");
+        shell("a", "cd " + TANK + "; mv data/d1 data/moved; truncate -s 8M luns/vm-1; sync -f .");
         awaitState("a", "DEGRADED");
         until("the standby reports them", () -> check("b").contains("RESOURCE-OFFLINE"));
 

@@ -36,7 +36,8 @@ class GrowthIT extends AdminScenario {
         String first = disk(700);
         String second = disk(600);
         shell("b", "dd if=/dev/urandom of=" + second + " bs=1M seek=500 count=1 conv=fsync");
-        onA("cdp create demo/pool --size 256M --fs btrfs --backing a=" + first + " --backing b=" + second);
+        onA("cdp create demo/pool --size 256M --fs btrfs --on-link-loss block --backing a=" + first + " --backing b="
+                + second);
         onA("target create demo vm --volume tank --size 16M");
         awaitMirrors("a", "b");
         Workload nfs = client("records");

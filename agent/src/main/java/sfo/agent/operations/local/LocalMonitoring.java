@@ -118,11 +118,7 @@ final class LocalMonitoring implements MonitoringOperations {
                     .toList();
             CompletableFuture<Views.StatusView> status = appliance
                     .status()
-                    .thenCombine(
-                            backups.listBackups(),
-                            (view, listed) -> view.withBackups(((List<?>)
-                                            listed.body().orElse(List.of()))
-                                    .stream().map(Views.BackupView.class::cast).toList()))
+                    .thenCombine(backups.listPromptly(), (view, listed) -> view.withBackups(listed.orElse(List.of())))
                     .toCompletableFuture();
             CompletableFuture<List<Views.CheckView>> readiness =
                     all(groups.stream().map(this::readiness));
@@ -173,9 +169,10 @@ final class LocalMonitoring implements MonitoringOperations {
         Claim claim = known.state().claim();
         Optional<Findings> last = Optional.ofNullable(findings.get(group.name()))
                 .filter(found -> found.claim().equals(claim));
-        List<Reason> more = last.map(Findings::reasons).orElse(List.of());
         boolean allHeard = group.members().stream()
                 .allMatch(m -> m.equals(access.self()) || known.heard().contains(m));
+        List<Reason> more =
+                last.filter(found -> allHeard).map(Findings::reasons).orElse(List.of());
         long now = System.nanoTime();
         if (allHeard
                 && last.filter(found -> now - found.nanos() < FULL_CHECK.toNanos())
