@@ -97,6 +97,7 @@ public final class CommandRunner {
                 TokenCommands.class,
                 AlertCommands.class,
                 CertCommands.class,
+                SupportBundleCommand.class,
                 LauncherCommands.Agent.class,
                 LauncherCommands.Demo.class,
                 VersionCommand.class,

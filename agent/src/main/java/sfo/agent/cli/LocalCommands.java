@@ -13,7 +13,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import sfo.agent.operations.Operations;
 
-/** The main class of {@code sfo init} and {@code sfo join}, and their console: this process's standard streams. */
+/**
+ * The main class of {@code sfo init}, {@code sfo join} and, if no agent answers, {@code sfo support-bundle}. It is also
+ * their console: this process's standard streams.
+ */
 public final class LocalCommands implements Console {
     private final BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
 

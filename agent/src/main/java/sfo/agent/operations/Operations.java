@@ -1,5 +1,7 @@
 package sfo.agent.operations;
 
+import sfo.config.load.Settings;
+
 /**
  * What a user interface can ask of the agent, by noun. No operation blocks. An unknown group or volume is an answer with exit
  * code 2 that lists the existing ones. A stage that fails with anything but invalid input is a defect.
@@ -36,4 +38,7 @@ public interface Operations {
     MonitoringOperations monitoring();
 
     AlertOperations alerts();
+
+    /** The settings in effect. They contain secrets, such as webhook URLs, so never show them whole. */
+    Settings settings();
 }

@@ -847,8 +847,9 @@ class CommandRunnerTest {
             "token");
 
     static Stream<String> everyVerbThatEnds() {
-        // watch has no end; the others need no agent
-        Set<String> apart = Set.of("watch", "agent", "agent keys", "init", "join", "demo", "help", "version");
+        // watch has no end; support-bundle writes a file and has its own test; the others need no agent
+        Set<String> apart =
+                Set.of("watch", "agent", "agent keys", "init", "join", "demo", "help", "version", "support-bundle");
         return everyVerb().filter(verb -> !LEAD_TO_OTHERS.contains(verb) && !apart.contains(verb));
     }
 

@@ -7,12 +7,14 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import sfo.agent.operations.AlertOperations;
 import sfo.agent.operations.ApplianceOperations;
 import sfo.agent.operations.BackupOperations;
@@ -30,6 +32,7 @@ import sfo.agent.operations.ShareOperations;
 import sfo.agent.operations.TargetOperations;
 import sfo.agent.operations.TokenOperations;
 import sfo.agent.operations.VolumeOperations;
+import sfo.config.load.Settings;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExistingData;
 import sfo.protocol.control.ExitCode;
@@ -74,6 +77,7 @@ public final class FakeOperations
 
     public final List<Requests.Operator> operators = new CopyOnWriteArrayList<>();
     public final List<Views.GroupView> groups = new CopyOnWriteArrayList<>(List.of(view(G1, "a")));
+    volatile @Nullable Settings settings;
     volatile CertificateOperations certificates = new FakeCertificates();
     final List<Progress> progress = new ArrayList<>();
     volatile List<Views.ServiceView> services = List.of(new Views.ServiceView(
@@ -517,6 +521,11 @@ public final class FakeOperations
     @Override
     public MonitoringOperations monitoring() {
         throw new UnsupportedOperationException("no command observes");
+    }
+
+    @Override
+    public Settings settings() {
+        return Objects.requireNonNull(settings, "the test has set no settings");
     }
 
     @Override

@@ -22,6 +22,7 @@ import sfo.agent.operations.TargetOperations;
 import sfo.agent.operations.TokenOperations;
 import sfo.agent.operations.VolumeOperations;
 import sfo.agent.runtime.AgentContext;
+import sfo.config.load.Settings;
 
 /** The operations of a running agent. */
 public record LocalOperations(
@@ -40,7 +41,8 @@ public record LocalOperations(
         ServiceOperations services,
         BackupOperations backups,
         MonitoringOperations monitoring,
-        AlertOperations alerts)
+        AlertOperations alerts,
+        Settings settings)
         implements Operations {
     public static Operations of(
             AgentContext agent, GroupsPart part, Optional<JoinService> join, AlertOperations alerts) {
@@ -72,6 +74,7 @@ public record LocalOperations(
                 services,
                 backups,
                 new LocalMonitoring(agent, part, access, health, appliance, services, backups),
-                alerts);
+                alerts,
+                agent.settings());
     }
 }
