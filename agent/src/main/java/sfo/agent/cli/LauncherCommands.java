@@ -70,8 +70,14 @@ final class LauncherCommands {
     @Command(
             name = "demo",
             description = "Demonstrate a failover and a failback on this machine, and report what clients saw.",
-            footer = {"", "Example: sfo demo"})
+            footer = {"", "Examples:", "  sfo demo", "  sfo demo --web"})
     static final class Demo extends Launched {
+        @Option(
+                names = "--web",
+                description = "Keep the appliances running, print their dashboards' addresses, and read commands such"
+                        + " as \"cut a\" and \"failover\" from standard input.")
+        boolean web;
+
         @Parameters(hidden = true, arity = "0..*")
         String[] rest = {};
     }

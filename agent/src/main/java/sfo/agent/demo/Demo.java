@@ -1,7 +1,10 @@
 package sfo.agent.demo;
 
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -12,6 +15,7 @@ import picocli.CommandLine.Option;
 import sfo.agent.lab.EmbeddedLab;
 import sfo.agent.lab.Lab;
 import sfo.agent.lab.NamespaceLab;
+import sfo.agent.lab.WebLab;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.json.Json;
 
@@ -21,17 +25,18 @@ import sfo.protocol.json.Json;
         mixinStandardHelpOptions = true,
         description = {
             "Run a group on this machine, cut the power of its active appliance, fail over, and fail back.",
-            "Prints a timeline and the outage that the clients saw, then cleans up."
+            "Prints a timeline and the outage that the clients saw, then cleans up. With --web, you type each"
+                    + " step and watch it in a browser."
         },
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {
-            "0:No acknowledged write was lost, and the standby returned to its original state",
+            "0:No acknowledged write was lost and, without --web, the standby returned to its original state",
             "1:The demo failed; see the output",
             "2:Invalid arguments",
             "3:This machine does not support the requested mode; no changes were made",
             "130:Interrupted (Ctrl-C)"
         },
-        footer = {"", "Examples:", "  sfo demo", "  sfo demo --mode embedded --json"})
+        footer = {"", "Examples:", "  sfo demo", "  sfo demo --web", "  sfo demo --mode embedded --json"})
 public final class Demo implements Callable<Integer> {
     private enum Mode {
         namespaces,
@@ -45,6 +50,12 @@ public final class Demo implements Callable<Integer> {
                     "namespaces: real mirrors, Samba and NFS-Ganesha on appliances in Linux namespaces; requires root."
                             + " embedded: simulated with files in one directory. Default: namespaces if this machine supports it.")
     private @Nullable Mode mode;
+
+    @Option(
+            names = "--web",
+            description = "Keep the appliances running, print their dashboards' addresses, and read commands such as"
+                    + " \"cut a\" and \"failover\" from standard input.")
+    private boolean web;
 
     @Option(names = "--json", description = "Print the results as JSON on the last line.")
     private boolean json;
@@ -94,10 +105,11 @@ public final class Demo implements Callable<Integer> {
         }
         boolean namespaces = mode == Mode.namespaces;
         try {
+            if (web) {
+                return interact(namespaces);
+            }
             Figures figures;
-            try (Lab lab = namespaces ? NamespaceLab.make(keep) : EmbeddedLab.make(keep)) {
-                lab.closeAtExit();
-                say("working directory: " + lab.folder() + (keep ? " (kept after the demo)" : ""));
+            try (Lab lab = open(namespaces)) {
                 figures = new DemoScript(lab, String.valueOf(mode), this::say).tell();
             }
             out.println();
@@ -115,5 +127,24 @@ public final class Demo implements Callable<Integer> {
             say("FAILED: " + (e instanceof IOException ? e.getMessage() : e));
             return 1;
         }
+    }
+
+    private WebLab open(boolean namespaces) throws IOException {
+        WebLab lab = namespaces ? NamespaceLab.make(keep) : EmbeddedLab.make(keep);
+        lab.closeAtExit();
+        say("working directory: " + lab.folder() + (keep ? " (kept after the demo)" : ""));
+        return lab;
+    }
+
+    private int interact(boolean namespaces) throws IOException {
+        BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+        WebDemo.Result result;
+        try (WebLab lab = open(namespaces)) {
+            result = WebDemo.run(lab, String.valueOf(mode), this::say, in, out);
+        }
+        if (json) {
+            out.println(Json.text(result));
+        }
+        return result.lostWrites() == 0 ? 0 : 1;
     }
 }

@@ -91,7 +91,8 @@ final class DemoScript {
         }
     }
 
-    private void serve() throws IOException {
+    /** Powers both appliances on and creates the group. Returns when the standby is up to date. */
+    void setUp() throws IOException {
         say.accept("powering on appliances a and b in " + lab.folder());
         for (String appliance : Lab.APPLIANCES) {
             lab.powerOn(appliance);
@@ -106,6 +107,10 @@ final class DemoScript {
         sfo.await("a", "a is active and replicates to b", LIMIT, status -> Sfo.replicating(status, "PRIMARY"));
         sfo.await("b", "b is up to date", LIMIT, status -> Sfo.replicating(status, "SECONDARY"));
         say.accept("appliance a is active on " + Lab.ADDRESS + "; standby b is up to date");
+    }
+
+    private void serve() throws IOException {
+        setUp();
         for (Workload client : lab.clients()) {
             clients.add(client);
             client.start();
@@ -188,7 +193,7 @@ final class DemoScript {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - nanos);
     }
 
-    private static void pause(Duration time) throws IOException {
+    static void pause(Duration time) throws IOException {
         try {
             TimeUnit.NANOSECONDS.sleep(time.toNanos());
         } catch (InterruptedException e) {

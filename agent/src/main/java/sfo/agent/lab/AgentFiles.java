@@ -3,6 +3,7 @@ package sfo.agent.lab;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -31,6 +32,12 @@ record AgentFiles(String appliance, Path home, Path run) {
 
     Path socket() {
         return run.resolve("control.sock");
+    }
+
+    /** Adds an HTTP listener to the settings file. */
+    void enableHttp(String host) throws IOException {
+        String line = "sfo.http.listen = \"" + host + ":" + WebLab.HTTP_PORT + "\"\n";
+        Files.writeString(settings(), line, StandardOpenOption.APPEND);
     }
 
     /** @param world the embedded adapters' folder, if they are to be used */

@@ -26,9 +26,14 @@ public final class ControlSocket {
 
     /** As the client does. Nobody there, and no end within the limit, are exit code 6, as the client has it. */
     public static Exec.Output ask(Path socket, Duration limit, List<String> words) {
+        return ask(socket, limit, words, Path.of("/"));
+    }
+
+    /** @param directory the base of relative file names in the arguments */
+    public static Exec.Output ask(Path socket, Duration limit, List<String> words, Path directory) {
         Frame request = new Frame()
                 .with(Frame.ARGV, words)
-                .with(Frame.CWD, "/")
+                .with(Frame.CWD, directory.toString())
                 .with(Frame.WIDTH, WIDTH)
                 .with(Frame.ASK, false)
                 .with(Frame.TERMINAL, false);

@@ -1,6 +1,7 @@
 package sfo.agent.lab;
 
 import java.io.IOException;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -17,16 +18,18 @@ import sfo.ops.api.HostException;
 import sfo.ops.embedded.EmbeddedClient;
 import sfo.ops.embedded.World;
 import sfo.ops.exec.Exec;
+import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Share;
 
 /**
  * A lab on the embedded adapters. Each appliance is a directory of one simulated world, and each agent is a separate
  * process. Needs no privileges.
  */
-public final class EmbeddedLab implements Lab {
+public final class EmbeddedLab implements WebLab {
     private final LabDirectory folder;
     private final Programs programs;
     private final World world;
+    private final String network = loopbackNetwork();
     private final Map<String, Process> agents = new HashMap<>();
     private boolean closed;
 
@@ -46,9 +49,8 @@ public final class EmbeddedLab implements Lab {
         try {
             EmbeddedLab lab = new EmbeddedLab(folder);
             Keys.make(folder.resolve("keys"), APPLIANCES);
-            String network = loopbackNetwork();
-            AgentFiles.At a = new AgentFiles.At(network + 11, 7800, 7801, "10.78.0.11");
-            AgentFiles.At b = new AgentFiles.At(network + 12, 7800, 7801, "10.78.0.12");
+            AgentFiles.At a = new AgentFiles.At(lab.host("a"), 7800, 7801, "10.78.0.11");
+            AgentFiles.At b = new AgentFiles.At(lab.host("b"), 7800, 7801, "10.78.0.12");
             Optional<Path> world = Optional.of(lab.world.root());
             lab.files("a").write(a, "b", b, folder.resolve("keys"), world);
             lab.files("b").write(b, "a", a, folder.resolve("keys"), world);
@@ -63,6 +65,27 @@ public final class EmbeddedLab implements Lab {
     public static String loopbackNetwork() {
         ThreadLocalRandom random = ThreadLocalRandom.current();
         return "127." + random.nextInt(2, 255) + "." + random.nextInt(1, 255) + ".";
+    }
+
+    private String host(String appliance) {
+        return network + (11 + APPLIANCES.indexOf(appliance));
+    }
+
+    @Override
+    public void enableHttp() throws IOException {
+        for (String appliance : APPLIANCES) {
+            files(appliance).enableHttp(host(appliance));
+        }
+    }
+
+    @Override
+    public Socket connectHttp(String appliance) throws IOException {
+        return new Socket(Cidr.literal("host", host(appliance)), HTTP_PORT);
+    }
+
+    @Override
+    public Workload writer(Duration pace) {
+        return new EmbeddedHandle("NFS, file open since before", Share.Protocol.NFS, "n", pace);
     }
 
     private AgentFiles files(String appliance) {
@@ -155,15 +178,15 @@ public final class EmbeddedLab implements Lab {
     @Override
     public List<Workload> clients() {
         return List.of(
-                new EmbeddedHandle("NFS, file open since before", Share.Protocol.NFS, "n"),
-                new EmbeddedHandle("SMB, file open since before", Share.Protocol.SMB, "s"));
+                writer(RecordWriter.PACE),
+                new EmbeddedHandle("SMB, file open since before", Share.Protocol.SMB, "s", RecordWriter.PACE));
     }
 
     private final class EmbeddedHandle extends RecordWriter {
         private final EmbeddedClient.Handle handle;
 
-        EmbeddedHandle(String name, Share.Protocol protocol, String share) {
-            super(name, PACE);
+        EmbeddedHandle(String name, Share.Protocol protocol, String share, Duration pace) {
+            super(name, pace);
             this.handle = new EmbeddedClient(world).open(ADDRESS, protocol, share, "records-" + share);
         }
 

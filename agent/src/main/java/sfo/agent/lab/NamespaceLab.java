@@ -1,6 +1,8 @@
 package sfo.agent.lab;
 
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,15 +17,21 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import sfo.agent.tls.Keys;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.network.Namespace;
+import sfo.protocol.model.Cidr;
 
 /**
  * A lab on the real adapters, with appliances in namespaces. Requires root. A switch has two bridges: front
  * (10.77.0.0/24) and storage (10.78.0.0/24). The bridges' own addresses, .254, are the witnesses. The appliances are
  * .11, .12 and so on in both networks, and the client is .50. An appliance named w runs an agent that only votes.
  */
-public final class NamespaceLab implements Lab {
+public final class NamespaceLab implements WebLab {
     public static final String WITNESS = "w";
+
+    private static final String LOOPBACK = "127.0.0.1";
 
     /** Folders of the machine that daemons write to: each appliance has its own in their place. */
     private static final List<String> OWN = List.of(
@@ -407,6 +415,37 @@ public final class NamespaceLab implements Lab {
                 new NfsHandle(client, "nfs://" + ADDRESS + "/n/records", files, RecordWriter.PACE),
                 NewConnections.smb(client, "//" + ADDRESS + "/s", files),
                 NewConnections.nfs(client, "nfs://" + ADDRESS + "/n", files));
+    }
+
+    @Override
+    public void enableHttp() throws IOException {
+        for (String appliance : all) {
+            files(appliance).enableHttp(LOOPBACK);
+        }
+    }
+
+    @Override
+    public Socket connectHttp(String appliance) throws IOException {
+        InetAddress host = Cidr.literal("host", LOOPBACK);
+        try {
+            return networkOf(appliance).call(() -> new Socket(host, HTTP_PORT), Call.within(Duration.ofSeconds(5)));
+        } catch (HostException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    private synchronized Namespace networkOf(String appliance) throws IOException {
+        Sandbox sandbox = sandbox(appliance);
+        if (!sandbox.hasPower()) {
+            throw new IOException("appliance " + appliance + " has no power");
+        }
+        // The namespace has no name; an absolute path stands in for one.
+        return Namespace.named("/proc/" + sandbox.pid() + "/ns/net");
+    }
+
+    @Override
+    public Workload writer(Duration pace) throws IOException {
+        return nfsClient("n", "records", pace);
     }
 
     /** A client, not yet at work, that keeps one new file of that export open all the time. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -64,6 +65,16 @@ final class DemoProcess implements AutoCloseable {
     void awaitSaid(String words) {
         Awaitility.await(words).atMost(PATIENCE).until(() -> said().contains(words) || !process.isAlive());
         assertThat(said()).contains(words);
+    }
+
+    /** Sends lines to its standard input. */
+    void type(String... lines) throws IOException {
+        process.getOutputStream().write((String.join("\n", lines) + "\n").getBytes(StandardCharsets.UTF_8));
+        process.getOutputStream().flush();
+    }
+
+    void endInput() throws IOException {
+        process.getOutputStream().close();
     }
 
     int awaitExit() throws InterruptedException {
