@@ -1,0 +1,102 @@
+// The frame around the pages: navigation, the state of the connection, and keyboard handling.
+
+import { agentTime } from './api.js';
+import { backupsPage } from './backups.js';
+import { command } from './command.js';
+import { h, mount, redraw } from './dom.js';
+import { span } from './format.js';
+import { historyPage } from './history.js';
+import { icon } from './icons.js';
+import { live, startPolling } from './live.js';
+import { clusterOf } from './model.js';
+import { adviceList, overviewPage } from './overview.js';
+import { servicesPage, sharesPage, targetsPage } from './resources.js';
+import { systemPage } from './system.js';
+import { startTheme, themeButton } from './theme.js';
+import { volumesPage } from './volumes.js';
+import { badge, empty, note } from './widgets.js';
+
+const PAGES = [
+  { id: 'overview', title: 'Overview', render: overviewPage },
+  { id: 'volumes', title: 'Volumes', render: volumesPage },
+  { id: 'shares', title: 'Shares', render: sharesPage },
+  { id: 'targets', title: 'iSCSI targets', render: targetsPage },
+  { id: 'services', title: 'Auto-services', render: servicesPage },
+  { id: 'history', title: 'History', render: historyPage },
+  { id: 'backups', title: 'Config backups', render: backupsPage },
+  { id: 'system', title: 'System', render: systemPage },
+];
+/** Longer than the slowest polling interval. */
+const DELAYED_MILLIS = 8000;
+
+const focusPage = () => document.querySelector('main').focus({ preventScroll: true });
+
+function view() {
+  const page = PAGES.find(({ id }) => location.hash === `#${id}`) ?? PAGES[0];
+  const cluster = live.status && clusterOf(live, agentTime());
+  const worst = cluster && !live.lost ? adviceList(cluster)[0] : null;
+  const headline = live.lost ? 'Connection lost' : worst?.headline;
+  const title = [headline, cluster?.self, 'simple-failover'].filter(Boolean).join(' · ');
+  if (document.title !== title) document.title = title;
+  return [
+    h('button.skip', { type: 'button', onclick: focusPage }, 'Skip to the content'),
+    h('aside', {},
+      h('div.brand', {}, h('span.logo', {}, icon('logo')), 'simple-failover'),
+      h('nav', { 'aria-label': 'Pages' }, PAGES.map(other => h('a', { href: `#${other.id}`, 'aria-current': other === page && 'page' }, icon(other.id), other.title))),
+      h('div.about', {}, themeButton(), cluster && note(`Version ${cluster.version}`))),
+    h('main', { tabindex: -1 },
+      h('header.top', {}, h('h1', {}, page.title), cluster && h('span.muted', {}, 'Appliance ', h('strong', {}, cluster.self)), connection()),
+      h('div.announcer', { role: 'status' }, headline),
+      live.lost && lostBanner(cluster),
+      page.id !== 'overview' && ['critical', 'warning', 'busy'].includes(worst?.tone)
+        && h('a.notice', { class: worst.tone, href: '#overview' }, icon(worst.tone), `${worst.headline}. Open the overview.`),
+      h('div.page', { key: page.id, class: live.lost && 'stale' }, content(page, cluster))),
+  ];
+}
+
+/** A page that cannot be drawn must not leave the previous state on the screen. */
+function content(page, cluster) {
+  if (!cluster) return !live.lost && empty('Connecting to the agent…');
+  try {
+    return page.render(cluster, Boolean(live.lost));
+  } catch (error) {
+    console.error(error);
+    return h('p.notice.critical', {}, icon('critical'), `This page could not be drawn (${error.message}). Reload it, or run: sfo status`);
+  }
+}
+
+function connection() {
+  if (live.lost) return badge({ tone: 'critical', label: 'Disconnected' });
+  if (!live.status) return badge({ tone: 'neutral', label: 'Connecting' });
+  return badge(Date.now() - live.receivedAt > DELAYED_MILLIS ? { tone: 'warning', label: 'Delayed' } : { tone: 'ok', label: 'Live' });
+}
+
+function lostBanner(cluster) {
+  const others = cluster?.members.filter(member => !member.self).map(member => member.appliance) ?? [];
+  return h('section.verdict.critical.lost', {},
+    h('div.emblem', {}, icon('critical')),
+    h('div.message', {},
+      h('h2', { role: 'alert' }, cluster ? `Connection to the agent on ${cluster.self} lost` : 'Cannot reach the agent'),
+      h('p', {}, `${live.lost} The page keeps retrying.`,
+        others.length > 0 && ` To see whether the appliance itself is down, open the dashboard of ${others.join(' or ')}.`),
+      cluster && h('p', {}, h('strong', {}, `Everything below is ${span(Date.now() - live.receivedAt)} old.`))),
+    h('div.next', {}, note(`To check the agent, run on ${cluster?.self ?? 'the appliance'}:`), command('systemctl status sfo-agent', cluster?.self)));
+}
+
+addEventListener('hashchange', () => {
+  scrollTo(0, 0);
+  focusPage();
+  redraw();
+});
+addEventListener('keydown', event => {
+  const filter = document.querySelector('input[type=search]');
+  if (event.key === '/' && filter && !event.target.matches('input, select') && !event.ctrlKey && !event.metaKey) {
+    event.preventDefault();
+    filter.focus();
+  }
+});
+addEventListener('resize', redraw);
+setInterval(redraw, 1000);
+startTheme();
+mount(document.getElementById('app'), view);
+startPolling();

@@ -1,0 +1,62 @@
+// Polls the agent and holds what it last reported.
+
+import { get } from './api.js';
+import { redraw } from './dom.js';
+import { isOperating } from './model.js';
+
+const TIMEOUT_MILLIS = 5000;
+/** A single dropped request is not yet a lost agent. */
+const GRACE_MILLIS = 3000;
+
+/** lost and overviewError are messages, or null. receivedAt is the browser's time of the last status. */
+export const live = { status: null, overview: null, receivedAt: 0, lost: null, overviewError: null };
+let overviewAt = 0;
+
+export function startPolling() {
+  poll(readStatus, () => (isEventful() ? 400 : 1500));
+  poll(readOverview, () => (isEventful() ? 1000 : 2000));
+}
+
+async function readStatus() {
+  try {
+    live.status = await get('status', TIMEOUT_MILLIS);
+    Object.assign(live, { receivedAt: Date.now(), lost: null });
+  } catch (error) {
+    if (Date.now() - live.receivedAt > GRACE_MILLIS) live.lost = error.message;
+  }
+}
+
+async function readOverview() {
+  try {
+    Object.assign(live, { overview: await get('overview', 2 * TIMEOUT_MILLIS), overviewError: null });
+    overviewAt = Date.now();
+  } catch (error) {
+    if (Date.now() - overviewAt > 2 * GRACE_MILLIS) live.overviewError = error.message;
+  }
+}
+
+/** An operation is running or likely to start. */
+function isEventful() {
+  return !live.lost && live.status?.groups.some(group => isOperating(group) || live.overview?.down.includes(group.claim.appliance));
+}
+
+async function poll(read, interval) {
+  for (;;) {
+    await read();
+    redraw();
+    await pause(document.hidden ? 5000 : interval());
+  }
+}
+
+/** Ends early when the tab is shown or hidden. */
+function pause(millis) {
+  return new Promise(resolve => {
+    const timer = setTimeout(end, millis);
+    document.addEventListener('visibilitychange', end);
+    function end() {
+      clearTimeout(timer);
+      document.removeEventListener('visibilitychange', end);
+      resolve();
+    }
+  });
+}

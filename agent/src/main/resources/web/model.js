@@ -1,0 +1,72 @@
+// Combines the live status with the monitor's cached overview into what the pages show.
+
+const UNREACHABLE = ['unreachable', 'down', 'absent'];
+const OPERATING = ['FAILING_OVER', 'ROLLING_BACK', 'UNDOING'];
+/** The monitor renews its overview every 30 s. */
+const STALE_MILLIS = 120000;
+
+/** The state changes a moment before the status contains the operation's steps. */
+export const isOperating = group => OPERATING.includes(group.state);
+
+export function clusterOf({ status, overview, overviewError, lost }, now) {
+  const problem = overviewError ?? (overview && now - Date.parse(overview.at) > STALE_MILLIS ? 'The last check is out of date.' : null);
+  // After a lost connection the whole page is marked as old, and keeps what was last known.
+  const observed = problem && !lost ? null : overview;
+  const members = status.members.map(member => ({
+    ...member,
+    // Heartbeats tell sooner than the membership state, both when an appliance fails and when it returns.
+    down: observed ? observed.down.includes(member.appliance) : !member.self && UNREACHABLE.includes(member.state),
+    maintenance: status.groups.some(group => group.definition.maintenance?.includes(member.appliance)),
+  })).sort((x, y) => x.appliance.localeCompare(y.appliance));
+  return {
+    now,
+    self: status.appliance,
+    version: status.version,
+    members,
+    isDown: name => members.some(member => member.appliance === name && member.down),
+    groups: status.groups.map(group => groupOf(group, observed)),
+    observed,
+    problem,
+  };
+}
+
+function groupOf(group, observed) {
+  const { definition } = group;
+  const { name } = definition;
+  const then = observed?.status.groups.find(other => other.definition.name === name);
+  // A check from before a change of role or replication says nothing about the group as it is now.
+  const current = then && situation(then) === situation(group);
+  const operations = (observed?.operations ?? []).filter(operation => operation.group === name);
+  return {
+    ...group,
+    name,
+    home: definition.home,
+    active: group.claim.generation > 0 ? group.claim.appliance : null,
+    shares: definition.shares,
+    targets: definition.targets ?? [],
+    services: definition.services ?? [],
+    addresses: definition.interfaces.flatMap(slot => slot.addresses),
+    volumes: definition.volumes.map(volume => ({
+      ...volume,
+      group: name,
+      mirror: group.mirrors.find(mirror => mirror.volume === volume.name),
+      usage: observed?.usage.find(usage => usage.group === name && usage.volume === volume.name),
+    })),
+    readiness: current ? observed.readiness[name] : undefined,
+    latest: group.operation ?? operations.sort(newestFirst)[0],
+  };
+}
+
+function situation(group) {
+  return [group.claim.id, group.servedHere, isOperating(group), ...group.mirrors.map(mirror => mirror.sync)].join();
+}
+
+export const newestFirst = (x, y) => Date.parse(y.started) - Date.parse(x.started);
+
+/** The reasons of the status and of the readiness check, each once, the most serious first. */
+export function reasonsOf(group) {
+  const order = ['BLOCKS', 'LOSSY', 'WARNS'];
+  const all = [...group.reasons, ...(group.readiness?.reasons ?? [])];
+  return [...new Map(all.map(reason => [reason.code + reason.text, reason])).values()]
+    .sort((x, y) => order.indexOf(x.weight) - order.indexOf(y.weight));
+}

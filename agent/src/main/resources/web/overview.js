@@ -1,0 +1,99 @@
+// The first page: each group's state and next command, the cluster, and a summary of each group.
+
+import { adviceFor } from './advice.js';
+import { clusterDrawing } from './cluster.js';
+import { command, remedy } from './command.js';
+import { h } from './dom.js';
+import { ago, count, words } from './format.js';
+import { icon } from './icons.js';
+import { setFilter } from './list.js';
+import { readinessCard } from './readiness.js';
+import { byUrgency, replicationOf } from './replication.js';
+import { durationOf, outcomeOf, timeline, titleOf } from './timeline.js';
+import { volumeSummary } from './volumes.js';
+import { badge, card, empty, muted, note } from './widgets.js';
+
+const VOLUMES_SHOWN = 5;
+
+/** The advice for every group, the most urgent first. */
+export function adviceList(cluster) {
+  return cluster.groups.map(group => ({ group, ...adviceFor(group, cluster) })).sort(byUrgency);
+}
+
+/** Without a connection, no verdict or command is offered: it may no longer be right. */
+export function overviewPage(cluster, lost) {
+  return [
+    !lost && (cluster.groups.length > 0 ? adviceList(cluster).map(verdict) : verdict(withoutGroups(cluster))),
+    cluster.groups.filter(group => group.operation).map(group => operationCard(group, cluster)),
+    h('div.columns', { class: cluster.members.length > 3 && 'single' },
+      card('Cluster', muted(`As seen from ${cluster.self}`), cluster.members.length > 0 ? clusterDrawing(cluster) : empty('The members are not known yet.')),
+      alertsCard(cluster)),
+    cluster.groups.map(group => groupSection(group, cluster)),
+  ];
+}
+
+/** An appliance that lost its journal learns its groups from its peers, so nobody should create them again. */
+function withoutGroups({ members, self }) {
+  return members.some(member => !member.self && (member.down || member.state !== 'up'))
+    ? {
+      tone: 'warning', headline: `No groups are known on ${self}`, detail: 'Existing groups appear when the agents connect.',
+      next: { purpose: 'To see which appliances respond', on: self, command: 'sfo members' },
+    }
+    : {
+      tone: 'info', headline: 'No groups exist', detail: 'A group is a failover address with the volumes and shares that move with it.',
+      next: { purpose: 'To create one', on: self, command: 'sfo group create' },
+    };
+}
+
+function verdict({ group, tone, headline, detail, next }) {
+  return h('section.verdict', { key: group?.name, class: tone },
+    h('div.emblem', {}, icon(tone)),
+    h('div.message', {}, h('h2', {}, headline), h('p', {}, detail), group?.waiting && remedy(`Waiting: ${group.waiting}`)),
+    next && h('div.next', {}, note(`${next.purpose}, run on ${next.on}:`), command(next.command, next.on)));
+}
+
+function alertsCard({ observed, problem, now }) {
+  const alerts = observed?.alerts;
+  if (!alerts) return card('Alerts', null, empty(`Alerts are not available. ${problem ?? ''}`));
+  return card('Alerts', alerts.length > 0 && muted(`${alerts.length} active`), alerts.length === 0
+    ? empty(icon('ok'), 'No active alerts')
+    : h('ul.rows.alerts', { tabindex: 0, 'aria-label': 'Active alerts' }, alerts.map(alert => h('li', { key: `${alert.kind} ${alert.subject}` },
+      h('div.spread', {}, badge({ tone: alert.severity.toLowerCase(), label: words(alert.severity) }), note(ago(alert.since, now))),
+      h('strong', {}, alert.summary),
+      note(alert.detail),
+      alert.command && h('div.remedy', {}, command(alert.command))))));
+}
+
+function groupSection(group, cluster) {
+  const link = (page, total, noun) => h('a', { href: `#${page}`, onclick: () => setFilter(page, `group:${group.name}`) }, icon(page), count(total, noun));
+  const volumes = group.volumes.map(volume => ({ volume, ...replicationOf(volume) })).sort(byUrgency).slice(0, VOLUMES_SHOWN);
+  return h('section.group', { key: group.name },
+    h('header', {},
+      h('h2', {}, `Group ${group.name}`),
+      h('span.tag', { title: `The state on ${cluster.self}` }, words(group.state)),
+      h('div.links', {},
+        link('volumes', group.volumes.length, 'volume'), link('shares', group.shares.length, 'share'),
+        link('targets', group.targets.length, 'target'), link('services', group.services.length, 'service'))),
+    h('div.columns', {},
+      readinessCard(group, cluster),
+      h('div.stack', {},
+        card('Volumes', group.volumes.length > VOLUMES_SHOWN && muted(`${VOLUMES_SHOWN} of ${group.volumes.length}`),
+          volumes.length > 0 ? h('ul.rows', {}, volumes.map(({ volume }) => volumeSummary(volume, cluster.now))) : empty('No volumes')),
+        card('Failover addresses', muted(`Home: ${group.home}`), h('ul.rows', {}, group.definition.interfaces.map(failoverInterface))))),
+    group.latest && !group.operation && operationCard(group, cluster));
+}
+
+function failoverInterface({ slot, addresses, gateways, nics }) {
+  const devices = Object.entries(nics).map(([member, nic]) => `${nic.device} on ${member}`).join(', ');
+  return h('li', { key: slot }, h('div', {},
+    h('strong', {}, addresses.join(', ')), note(`${slot}: ${devices}${gateways.length > 0 ? ` · gateway ${gateways.join(', ')}` : ''}`)));
+}
+
+function operationCard(group, { now }) {
+  const operation = group.latest;
+  return {
+    ...card(`${group.operation ? 'In progress' : 'Latest operation'}: ${titleOf(operation).toLowerCase()} of ${group.name}`,
+      h('div.outcome', {}, muted(durationOf(operation, now)), badge(outcomeOf(operation))), timeline(operation)),
+    key: group.name,
+  };
+}
