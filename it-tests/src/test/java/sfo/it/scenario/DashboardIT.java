@@ -1,0 +1,271 @@
+package sfo.it.scenario;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.concurrent.FutureTask;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import sfo.agent.lab.Lab;
+import sfo.it.harness.Browser;
+import sfo.it.harness.Labs;
+import sfo.testing.LongTest;
+
+/** An operator watches the dashboard of b in Chromium, and types the commands that it suggests. */
+@LongTest
+@SuppressWarnings("NullAway.Init")
+class DashboardIT extends LabStories {
+    private static final String COMMENT = "<img src=x onerror=alert(1)><b>Scans</b> & more";
+    private static final String REASON = "<script>alert(2)</script><b>power supply</b> of a";
+    private static final String VERDICT = ".verdict h2";
+    private static final String NEXT = ".verdict .next code";
+    private static final String READINESS = "[aria-label='Failover readiness']";
+    private static final Path SCREENSHOTS = Path.of("target", "dashboard");
+
+    private Browser browser;
+
+    @BeforeAll
+    static void withChromium() throws Exception {
+        Labs.assumePossible("chromium", "chromedriver");
+        Files.createDirectories(SCREENSHOTS);
+    }
+
+    @Override
+    void beforeTheyStart() throws IOException {
+        Files.writeString(
+                lab.folder().resolve("b/sfo.conf"),
+                "sfo.http { listen = \"127.0.0.1:7802\", names = [ \"" + Browser.HOST + "\" ] }\n",
+                StandardOpenOption.APPEND);
+    }
+
+    @Test
+    void followsAPowerCutFailoverAndUndoAndReportsALostAgent() throws Exception {
+        sfo.must("a", "share", "set", Lab.GROUP, "s", "--option", "comment=" + COMMENT);
+        onA("target create demo vm --volume tank --size 16M");
+        for (String appliance : Lab.APPLIANCES) {
+            inside(appliance, "mkdir", "/srv/copy");
+        }
+        onA("auto create demo offsite --sync --volume tank --at @daily --to /srv/copy");
+        try (Browser started = Browser.start(lab.folder().resolve("browser"), argv -> lab.inside("b", argv))) {
+            browser = started;
+            browser.emulate(1360, 900, "light");
+            browser.open("http://" + Browser.HOST + ":7802/");
+            showsTheStandby();
+            neverSuggestsAnUnsafeFailover();
+            showsThePowerCut();
+            showsTheFailoverStepByStep();
+            showsTheUndo();
+            listsTheResources();
+            listsAThousandShares();
+            reportsTheLossOfTheAgent();
+            copiesInASecureContext();
+            assertThat(browser.errors()).isEmpty();
+        }
+    }
+
+    private void showsTheStandby() throws IOException {
+        browser.awaitText(".verdict", "b is ready to take over demo", "Only the active appliance, a, can report");
+        browser.awaitText(".drawing .link", "Up to date");
+        assertThat(browser.count(".drawing .appliance.ok")).isEqualTo(2);
+        assertThat(browser.count(NEXT)).isZero();
+        screenshot("standby");
+    }
+
+    /** States that this pair does not reach are made by changing what its agent reported. */
+    private void neverSuggestsAnUnsafeFailover() throws IOException {
+        assertThat(nextCommandAfter("")).isEqualTo("sfo failover demo");
+        assertThat(nextCommandAfter("check.reasons.push({ code: 'MIRROR-BEHIND', weight: 'LOSSY' })"))
+                .isEqualTo("sfo failover demo --dry-run");
+        assertThat(nextCommandAfter("check.reasons.push({ code: 'NO-BACKUP', weight: 'BLOCKS' })"))
+                .isEqualTo("sfo check demo");
+        assertThat(nextCommandAfter("group.mirrors[0].sync = 'OUTDATED'"))
+                .as("the check is older than the status")
+                .isEqualTo("sfo check demo");
+        assertThat(nextCommandAfter("group.state = 'NEEDS_ATTENTION'")).isEqualTo("sfo history demo -v");
+        assertThat(nextCommandAfter("group.state = 'FAILING_OVER'"))
+                .as("an operation has begun, and its steps are not reported yet")
+                .isEmpty();
+    }
+
+    private String nextCommandAfter(String change) throws IOException {
+        return browser.evaluate("""
+                        Promise.all(['live', 'model', 'advice'].map(name => import(`/${name}.js`)))
+                          .then(([{ live }, { clusterOf }, { adviceFor }]) => {
+                            const reported = structuredClone(live);
+                            const [group] = reported.status.groups;
+                            const check = reported.overview.readiness.demo;
+                            reported.overview.down = ['a'];
+                            %s;
+                            const cluster = clusterOf(reported, Date.now());
+                            return adviceFor(cluster.groups[0], cluster).next?.command ?? '';
+                          })""".formatted(change)).asText();
+    }
+
+    private void showsThePowerCut() throws IOException {
+        sfo.awaitDone("b", LIMIT, "check", Lab.GROUP);
+        browser.evaluate("getSelection().selectAllChildren(document.querySelector('.group h2'))");
+        lab.cutPower("a");
+        browser.awaitText(".verdict", "Appliance a is not responding", "with no known data loss");
+        browser.awaitText(".drawing .appliance.critical", "Not responding", "10.77.0.11");
+        browser.awaitText("[aria-label=Alerts]", "Critical");
+        assertThat(browser.evaluate("document.title").asText()).startsWith("Appliance a is not responding");
+        assertThat(browser.evaluate("String(getSelection())").asText()).isEqualTo("Group demo");
+        browser.evaluate("getSelection().removeAllRanges()");
+        browser.awaitText(".drawing .link", "Disconnected");
+        browser.awaitText(NEXT, "sfo failover demo");
+        screenshot("outage");
+        assertFitsAPhone("outage-phone");
+
+        assertThat(browser.evaluate("isSecureContext").asBoolean()).isFalse();
+        assertThat(copyAndPaste()).isEqualTo("sfo failover demo");
+    }
+
+    private void showsTheFailoverStepByStep() throws Exception {
+        browser.awaitText(NEXT, "sfo failover demo");
+        sfo.awaitDone("b", LIMIT, "failover", Lab.GROUP, "--dry-run");
+        fault("smb-server", "hang-ms 8000");
+        FutureTask<Boolean> failover = new FutureTask<>(() -> mustFailover("--reason", REASON), true);
+        new Thread(failover, "failover").start();
+        browser.awaitText(VERDICT, "Failing demo over to b");
+        browser.awaitText(".step[data-state=running]", "Start 1 SMB share");
+        browser.awaitText(".step[data-state=done]", "Promote volume tank", "Start 1 NFS export");
+        assertThat(browser.text(".step[data-state=waiting]")).contains("Open fo0 to clients");
+        screenshot("failing-over");
+        assertThat(failover.get()).isTrue();
+
+        browser.awaitText(VERDICT, "b is serving demo without a standby");
+        browser.awaitText(READINESS, "Not ready", "MEMBER-SILENT", "systemctl start sfo-agent");
+        browser.awaitText("[aria-label^='Latest operation']", "Completed", REASON);
+        browser.awaitText("[aria-label=Volumes]", "MiB used");
+        assertNoMarkupFromUsers();
+        browser.emulate(1360, 900, "dark");
+        until("the dark theme applies", () -> browser.count("html.dark") == 1);
+        screenshot("failed-over-dark");
+        browser.emulate(1360, 900, "light");
+    }
+
+    private void showsTheUndo() throws IOException {
+        lab.powerOn("a");
+        awaitMirrors("b", "a");
+        sfo.awaitDone("b", LIMIT, "undo", Lab.GROUP, "--dry-run");
+        browser.awaitText(".verdict", "away from its home", "run on b", "sfo undo demo");
+        List<String> suggested = List.of(browser.text(NEXT).split(" ", -1));
+        assertThat(suggested).containsExactly("sfo", "undo", Lab.GROUP);
+        screenshot("home-is-back");
+        sfo.must("b", suggested.subList(1, suggested.size()).toArray(String[]::new));
+        browser.awaitText(VERDICT, "b is ready to take over demo");
+
+        visit("history", "Failover, then undo of demo", "Released", REASON);
+        browser.click(".operation summary");
+        browser.awaitText(".operation .step[data-state=undone]", "Promote volume tank");
+        assertNoMarkupFromUsers();
+        screenshot("history");
+    }
+
+    private void listsTheResources() throws IOException {
+        visit("volumes", "demo/tank", "96 MiB", "Up to date");
+        visit("targets", ":demo:vm", "16 MiB");
+        visit("services", "offsite", "Runs on the active appliance");
+        visit("system", "SmbServer", "Usable", "CN=b");
+        visit("shares", "NFS", COMMENT);
+        assertNoMarkupFromUsers();
+
+        onA("share set demo s --option comment=Archive");
+        visit("backups", "Valid", "/comment");
+        browser.awaitText(".diff ins", "Archive");
+        assertThat(browser.text(".diff del")).contains(COMMENT);
+        assertNoMarkupFromUsers();
+        screenshot("backups");
+        assertFitsAPhone("backups-phone");
+    }
+
+    /** By keyboard only, and while the list changes. */
+    private void listsAThousandShares() throws IOException {
+        visit("shares", "1–2 of 2");
+        browser.press("/proj");
+        browser.awaitText("main", "No shares match the filter");
+        Path shares = Files.writeString(
+                lab.folder().resolve("smb.conf"),
+                IntStream.rangeClosed(1, 1000)
+                        .mapToObj(i -> "[project-" + i + "]\npath = /old\nread only = no\nguest ok = yes\n")
+                        .collect(Collectors.joining()));
+        onA("share import demo " + shares + " --root /old=tank:data -y");
+        browser.awaitText(".range", "1–25 of 1,000");
+
+        browser.press("ect" + Browser.TAB + Browser.TAB + Browser.ENTER + Browser.ENTER);
+        browser.awaitText(".range", "51–75 of 1,000");
+        assertThat(browser.count("tbody tr")).isEqualTo(25);
+        assertThat(browser.text("tbody tr:first-child strong")).isEqualTo("project-51");
+        screenshot("shares");
+        assertFitsAPhone("shares-phone");
+
+        browser.press("/");
+        browser.press(Browser.CONTROL + "a");
+        browser.press("project-777");
+        browser.awaitText(".range", "1–1 of 1");
+        assertThat(browser.text("tbody strong")).isEqualTo("project-777");
+    }
+
+    private void reportsTheLossOfTheAgent() throws IOException {
+        visit("overview", "b is ready to take over demo", "1,002 shares");
+        lab.killAgent("b");
+        browser.awaitText(".lost", "Connection to the agent on b lost", "Everything below is", "dashboard of a");
+        assertThat(browser.text("main")).contains("Disconnected").doesNotContain("ready to take over");
+        screenshot("lost");
+
+        lab.startAgent("b");
+        browser.awaitText(VERDICT, "b is ready to take over demo");
+        assertThat(browser.count(".lost, .stale")).isZero();
+    }
+
+    private void copiesInASecureContext() throws IOException {
+        browser.open("http://127.0.0.1:7802/");
+        browser.awaitText(VERDICT, "demo");
+        assertThat(browser.evaluate("isSecureContext").asBoolean()).isTrue();
+        lab.killAgent("b");
+        browser.awaitText(".lost", "systemctl");
+        assertThat(copyAndPaste()).isEqualTo("systemctl status sfo-agent");
+    }
+
+    /** Copies the next command, and returns what a paste into the filter of the volumes yields. */
+    private String copyAndPaste() throws IOException {
+        browser.click(".verdict .next button");
+        browser.awaitText(".verdict .next button", "Copied");
+        visit("volumes", "demo/tank");
+        browser.press("/");
+        browser.press(Browser.CONTROL + "v");
+        String pasted = browser.evaluate("document.activeElement.value").asText();
+        browser.press(Browser.CONTROL + "ax");
+        visit("overview", "Cluster");
+        return pasted;
+    }
+
+    private void visit(String page, String... texts) throws IOException {
+        browser.click("nav a[href='#" + page + "']");
+        until("the page changes", () -> browser.count("nav a[href='#" + page + "'][aria-current]") == 1);
+        browser.awaitText(".page", texts);
+    }
+
+    private void assertNoMarkupFromUsers() throws IOException {
+        assertThat(browser.count("main img, main b, main script")).isZero();
+    }
+
+    private void assertFitsAPhone(String name) throws IOException {
+        browser.emulate(360, 800, "light");
+        until(
+                "the page needs no horizontal scrolling",
+                () -> browser.evaluate("document.documentElement.scrollWidth").asInt() == 360);
+        screenshot(name);
+        browser.emulate(1360, 900, "light");
+    }
+
+    private void screenshot(String name) throws IOException {
+        browser.screenshot(SCREENSHOTS.resolve(name + ".png"));
+    }
+}
