@@ -22,6 +22,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
+import sfo.agent.rules.group.ResyncRate;
 import sfo.agent.rules.readiness.ReplicaRules;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -31,6 +32,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.ResyncProgress;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.MirrorMessage;
@@ -101,6 +103,8 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
     private final Set<String> accepted = new HashSet<>();
     /** Why a volume's replica takes no writes now, by group and volume: said by its appliance, or by this one. */
     private final Map<String, String> obstacles = new HashMap<>();
+    /** Of the running resyncs, by group and volume. */
+    private final Map<String, ResyncRate> rates = new HashMap<>();
 
     static Behavior<Command> create(GroupEnvironment around, PeerSums sums) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> new Mirrors(context, timers, around, sums)));
@@ -247,7 +251,8 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
 
     private Behavior<Command> onRead(Read c) {
         underWay.remove("read " + c.group());
-        List<MirrorState> now = c.states().stream().map(this::withObstacle).toList();
+        List<MirrorState> now =
+                c.states().stream().map(this::withObstacle).map(this::withRate).toList();
         List<MirrorState> before = states.put(c.group(), now);
         Standing standing = groups.get(c.group());
         if (now.stream().allMatch(s -> s.sync() == Sync.REPLICATING)) {
@@ -261,6 +266,18 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
             keep(standing);
         }
         return paced();
+    }
+
+    private MirrorState withRate(MirrorState state) {
+        String key = state.group() + " " + state.volume();
+        if (state.resync().isEmpty()) {
+            rates.remove(key);
+            return state;
+        }
+        ResyncProgress progress = state.resync().get();
+        ResyncRate rate = rates.getOrDefault(key, ResyncRate.NONE).after(progress, System.nanoTime());
+        rates.put(key, rate);
+        return state.withResync(Optional.of(progress.withRate(rate.bytesPerSecond())));
     }
 
     /** People read why a mirror does not come about where they read that it does not. */

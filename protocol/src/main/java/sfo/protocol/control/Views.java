@@ -1,6 +1,7 @@
 package sfo.protocol.control;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -126,7 +127,13 @@ public final class Views {
     /** @param finding {@code ALIVE}, {@code SILENT}, {@code OFF} or {@code PROVES_NOTHING} */
     public record EvidenceView(String channel, String finding, String detail) {}
 
-    /** @param kind {@code failover}, {@code undo}, {@code start}, {@code resume}, {@code handover} */
+    /**
+     * @param kind {@code failover}, {@code start}, {@code resume} or {@code handover}, followed by {@code , undo} or
+     *     {@code , move} once that has continued the operation
+     * @param handOverStarted when that undo or move started
+     * @param reopened whether the operation may have served clients before something else continued it, such as a
+     *     reboot or an undo that was given up; {@code ended} is then the end of that
+     */
     public record SagaView(
             String id,
             String group,
@@ -139,7 +146,55 @@ public final class Views {
             Optional<Instant> ended,
             List<StepView> steps,
             Optional<DossierView> dossier,
-            List<String> openItems) {}
+            List<String> openItems,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Instant> handOverStarted,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean reopened) {
+        public SagaView {
+            handOverStarted = Objects.requireNonNullElse(handOverStarted, Optional.empty());
+        }
+
+        /** An operation that nothing has continued. */
+        public SagaView(
+                String id,
+                String group,
+                String kind,
+                Claim claim,
+                String state,
+                String operator,
+                String reason,
+                Instant started,
+                Optional<Instant> ended,
+                List<StepView> steps,
+                Optional<DossierView> dossier,
+                List<String> openItems) {
+            this(
+                    id,
+                    group,
+                    kind,
+                    claim,
+                    state,
+                    operator,
+                    reason,
+                    started,
+                    ended,
+                    steps,
+                    dossier,
+                    openItems,
+                    Optional.empty(),
+                    false);
+        }
+
+        /** The start of the undo or move if there is one, otherwise of the operation. */
+        public Instant lastStarted() {
+            return handOverStarted.orElse(started);
+        }
+
+        /** From {@link #lastStarted} to the end; empty while it runs, and if it was reopened. */
+        public Optional<Duration> duration() {
+            return ended.filter(end -> !reopened && !end.isBefore(lastStarted()))
+                    .map(end -> Duration.between(lastStarted(), end));
+        }
+    }
 
     /** @param state {@code waiting}, {@code running}, {@code done}, {@code failed}, {@code undoing}, {@code undone}, {@code open} */
     public record StepView(String id, Phase phase, String title, String state, long millis, String detail) {}

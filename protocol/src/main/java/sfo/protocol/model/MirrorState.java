@@ -1,6 +1,8 @@
 package sfo.protocol.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -13,6 +15,7 @@ import java.util.Optional;
  * @param bytesBehind what is known to be missing on the other side; 0 if nothing or unknown
  * @param link names the connection between the two sides that is, or was last; another one has another name; "" if none was
  * @param detail for people: the export, the error
+ * @param resync present during a resync whose progress is known; never stored
  */
 public record MirrorState(
         String group,
@@ -24,7 +27,27 @@ public record MirrorState(
         boolean earlier,
         long bytesBehind,
         String link,
-        String detail) {
+        String detail,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ResyncProgress> resync) {
+    public MirrorState {
+        resync = Objects.requireNonNullElse(resync, Optional.empty());
+    }
+
+    /** A state without resync progress. */
+    public MirrorState(
+            String group,
+            String volume,
+            Role role,
+            Claim claim,
+            Sync sync,
+            Optional<Instant> since,
+            boolean earlier,
+            long bytesBehind,
+            String link,
+            String detail) {
+        this(group, volume, role, claim, sync, since, earlier, bytesBehind, link, detail, Optional.empty());
+    }
+
     /** One of this boot. */
     public MirrorState(
             String group,
@@ -41,7 +64,11 @@ public record MirrorState(
 
     /** The same, with another detail. */
     public MirrorState explained(String why) {
-        return new MirrorState(group, volume, role, claim, sync, since, earlier, bytesBehind, link, why);
+        return new MirrorState(group, volume, role, claim, sync, since, earlier, bytesBehind, link, why, resync);
+    }
+
+    public MirrorState withResync(Optional<ResyncProgress> progress) {
+        return new MirrorState(group, volume, role, claim, sync, since, earlier, bytesBehind, link, detail, progress);
     }
 
     /** With that after what its detail says already. */

@@ -60,6 +60,11 @@ public final class MirrorTable {
                                     row.states().stream()
                                             .map(s -> state(s, verbose, now))
                                             .toList()));
+            // The bar is too wide for the last column.
+            row.states().stream()
+                    .flatMap(state -> state.resync().stream())
+                    .findFirst()
+                    .ifPresent(resync -> table.note(ResyncBar.text(resync)));
         }
         String text = table.text(width);
         return verbose ? text + backings(rows, width) : text;
@@ -77,8 +82,14 @@ public final class MirrorTable {
         return "\n" + table.text(width);
     }
 
+    /** During a resync, the progress bar follows on a second line. */
+    static String stateWithBar(MirrorState state, boolean verbose, Instant now) {
+        return state(state, verbose, now)
+                + state.resync().map(resync -> "\n" + ResyncBar.text(resync)).orElse("");
+    }
+
     /** {@code primary, replicating for 12m}. */
-    static String state(MirrorState state, boolean verbose, Instant now) {
+    private static String state(MirrorState state, boolean verbose, Instant now) {
         String sync = switch (state.sync()) {
             case REPLICATING -> "replicating";
             case SYNCING -> "resyncing";
@@ -93,7 +104,9 @@ public final class MirrorTable {
         };
         StringBuilder text = new StringBuilder(lower(state.role())).append(", ").append(sync);
         state.since().ifPresent(since -> text.append(" for ").append(Render.age(since, now)));
-        if (state.bytesBehind() > 0) {
+        if (state.resync().isPresent()) {
+            text.append(", ").append(ResyncBar.amount(state.resync().get()));
+        } else if (state.bytesBehind() > 0) {
             text.append(", ").append(size(state.bytesBehind())).append(" behind");
         }
         return text + detail(state, verbose);

@@ -84,7 +84,7 @@ public final class Render {
     }
 
     static String operation(Views.SagaView saga, Instant now) {
-        return saga.kind() + ", " + saga.state() + ", started " + age(saga.started(), now) + " ago";
+        return saga.kind() + ", " + saga.state() + ", started " + age(saga.lastStarted(), now) + " ago";
     }
 
     public static String groupFully(Views.GroupView view, Instant now, int width) {
@@ -96,7 +96,7 @@ public final class Render {
             table.row("waiting", view.waiting());
         }
         for (MirrorState mirror : view.mirrors()) {
-            table.row("replica", mirror.volume() + ": " + MirrorTable.state(mirror, false, now));
+            table.row("replica", mirror.volume() + ": " + MirrorTable.stateWithBar(mirror, false, now));
         }
         return "Group " + view.definition().name() + ": " + view.state() + "\n" + table.text(width)
                 + reasons(view.reasons(), width);
@@ -248,7 +248,10 @@ public final class Render {
 
     /** {@code 850 ms}, {@code 42s}, {@code 4m}, {@code 3h 5m}, {@code 12d}. */
     public static String age(Instant since, Instant now) {
-        Duration age = Duration.between(since, now);
+        return duration(Duration.between(since, now));
+    }
+
+    static String duration(Duration age) {
         if (age.isNegative()) {
             return "0s";
         }
@@ -270,6 +273,6 @@ public final class Render {
     }
 
     static Optional<Long> lasted(Views.SagaView saga) {
-        return saga.ended().map(end -> Duration.between(saga.started(), end).toMillis());
+        return saga.duration().map(Duration::toMillis);
     }
 }

@@ -129,7 +129,7 @@ public record StatusPage(
     }
 
     private String replica(Volume volume, MirrorState mirror) {
-        String state = MirrorTable.state(mirror, verbose, now);
+        String state = MirrorTable.stateWithBar(mirror, verbose, now);
         if (mirror.sync() != MirrorState.Sync.REPLICATING) {
             return state;
         }

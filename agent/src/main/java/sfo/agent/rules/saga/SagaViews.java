@@ -31,7 +31,15 @@ public final class SagaViews {
                 state.ended().map(SagaEvent.Ended::at),
                 steps(state),
                 opened.dossier(),
-                state.ended().map(SagaEvent.Ended::openItems).orElse(List.of()));
+                state.ended().map(SagaEvent.Ended::openItems).orElse(List.of()),
+                state.undo().map(SagaEvent.UndoRequested::at),
+                reopened(state));
+    }
+
+    /** A saga that runs forward has a {@code why} only after its undo was given up. */
+    private static boolean reopened(SagaState state) {
+        return state.undo().isEmpty()
+                && (state.back() ? state.wasOpen() : !state.why().isEmpty());
     }
 
     private static String kind(SagaState state) {

@@ -71,7 +71,8 @@ final class DrbdStates {
             return record.state(Role.PRIMARY, Sync.REPLICATING, 0, "mirrored by DRBD resource " + resource);
         }
         if (now.isConnected()) {
-            return record.state(Role.PRIMARY, Sync.SYNCING, now.outOfSync(), "DRBD: " + now.replication());
+            return record.state(Role.PRIMARY, Sync.SYNCING, now.outOfSync(), "DRBD: " + now.replication())
+                    .withResync(now.resync());
         }
         String why = now.connection().equals("StandAlone") && !record.session().isEmpty()
                 ? dropped(resource)

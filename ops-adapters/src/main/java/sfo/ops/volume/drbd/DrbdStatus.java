@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import sfo.protocol.model.ResyncProgress;
 
 /**
  * The kernel's status of a single-volume DRBD resource and its replica, in DRBD's terms. It is read from
@@ -90,6 +91,13 @@ public record DrbdStatus(
 
     boolean isInconsistent() {
         return disk.equals("Inconsistent");
+    }
+
+    /** While this side sends a resync, also a paused one: the part of the device that is in sync. */
+    Optional<ResyncProgress> resync() {
+        return replication.equals("SyncSource") || replication.equals("PausedSyncS")
+                ? Optional.of(ResyncProgress.copying(Math.max(0, bytes - outOfSync), bytes))
+                : Optional.empty();
     }
 
     /** Both sides have every write. */

@@ -26,10 +26,10 @@ record Differences(Backing here, Mirror.OtherSide there) {
     /** Some bytes of the volume. */
     record Range(long at, long bytes) {}
 
-    /** Told of each part in turn: where it begins, and what differs in it. */
+    /** Told of each part in turn: where it ends, and what differs in it. */
     @FunctionalInterface
     interface Part {
-        void compared(long at, List<Range> differ) throws HostException;
+        void compared(long end, List<Range> differ) throws HostException;
     }
 
     /** @param stopped asked while it waits for the other side */
@@ -49,7 +49,7 @@ record Differences(Backing here, Mirror.OtherSide there) {
                 }
                 differ = List.of(new Range(at, Math.min(step, all - at)));
             }
-            part.compared(at, differ);
+            part.compared(Math.min(all, at + step), differ);
         }
     }
 

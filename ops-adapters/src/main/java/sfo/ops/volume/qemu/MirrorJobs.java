@@ -5,8 +5,10 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.protocol.model.ResyncProgress;
 import sfo.protocol.model.Volume;
 
 /** The background jobs of the core daemon: the mirror job, and copies of the ranges marked in a bitmap. */
@@ -86,6 +88,17 @@ final class MirrorJobs {
             case "ready" -> Mirroring.READY;
             default -> Mirroring.COPYING;
         };
+    }
+
+    /** The progress of the mirror job; empty if there is no such job. */
+    Optional<ResyncProgress> mirrorProgress(Call call) throws HostException {
+        return job(JOB, call).map(MirrorJobs::progress);
+    }
+
+    private static ResyncProgress progress(JsonNode job) {
+        return ResyncProgress.copying(
+                job.path("current-progress").asLong(),
+                job.path("total-progress").asLong());
     }
 
     private Optional<JsonNode> job(String id, Call call) throws HostException {
@@ -191,8 +204,9 @@ final class MirrorJobs {
      * Copies to the remote what the bitmap says, and clears it; it stays as it was if that fails.
      *
      * @param limited whether it may take its time
+     * @param listener called repeatedly with the progress of this copy
      */
-    void copyDirty(String bitmap, boolean limited, Call call) throws HostException {
+    void copyDirty(String bitmap, boolean limited, Consumer<ResyncProgress> listener, Call call) throws HostException {
         String id = "copy";
         daemon.execute(
                 call,
@@ -216,6 +230,7 @@ final class MirrorJobs {
                         false));
         while (true) {
             JsonNode job = job(id, call).orElseThrow(() -> new HostException("the copy to the replica was cancelled"));
+            listener.accept(progress(job));
             if (job.path("status").asText().equals("concluded")) {
                 dismiss(id, call);
                 if (job.has("error")) {

@@ -1,5 +1,6 @@
 package sfo.ops.volume.qemu;
 
+import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.state.MirrorRecord;
@@ -7,6 +8,7 @@ import sfo.ops.volume.state.Unrecorded;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.ResyncProgress;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 
@@ -57,14 +59,18 @@ final class QemuStates {
             detail = detail + "; " + side.detail();
         }
         long behind = 0;
+        Optional<ResyncProgress> resync = Optional.empty();
         if (record.sync() != Sync.REPLICATING) {
             try {
                 behind = side.behind(call);
+                if (record.sync() == Sync.SYNCING) {
+                    resync = side.resyncProgress(call);
+                }
             } catch (HostException e) {
                 detail = detail + "; " + e.getMessage();
             }
         }
-        return record.state(Role.PRIMARY, record.sync(), behind, detail);
+        return record.state(Role.PRIMARY, record.sync(), behind, detail).withResync(resync);
     }
 
     private static String shown(Target target) {

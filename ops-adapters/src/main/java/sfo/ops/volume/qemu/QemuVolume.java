@@ -24,6 +24,7 @@ import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.ResyncProgress;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 
@@ -385,6 +386,11 @@ final class QemuVolume {
         return resync != null && resync.underWay();
     }
 
+    /** While the volume is SYNCING: of the comparison or delta copy if one runs, otherwise of the full copy. */
+    Optional<ResyncProgress> resyncProgress(Call call) throws HostException {
+        return resync != null && resync.underWay() ? Optional.of(resync.progress()) : jobs.mirrorProgress(call);
+    }
+
     /** The copy that is being made of what it has alone. */
     @Nullable
     SplitBrainCopy kept() {
@@ -398,13 +404,12 @@ final class QemuVolume {
         kept = next;
     }
 
-    /** What last went wrong with it, or what is being done about that, for people. */
+    /** What last went wrong with it, for people. */
     String detail() {
-        String progress = resync == null ? "" : resync.progress();
-        if (detail.isEmpty() && progress.isEmpty() && stalls.stalledRecently(System.nanoTime())) {
+        if (detail.isEmpty() && stalls.stalledRecently(System.nanoTime())) {
             return "the replica recently stopped completing writes; check its disk and the path MTU";
         }
-        return !detail.isEmpty() ? detail : !progress.isEmpty() ? progress : broke;
+        return !detail.isEmpty() ? detail : broke;
     }
 
     void detail(String text) {

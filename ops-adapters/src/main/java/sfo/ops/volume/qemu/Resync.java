@@ -13,6 +13,7 @@ import sfo.ops.exec.Exec;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.ResyncProgress;
 
 /**
  * Sends the replica only the data written since its session was interrupted, while clients keep writing. The file
@@ -37,7 +38,7 @@ final class Resync {
     private final Optional<Differences> differences;
     private final Thread thread;
     private volatile boolean stopped;
-    private volatile String progress = "";
+    private volatile ResyncProgress progress;
 
     /**
      * The record {@code begun} is as it was when this began; the {@code bitmap} tells what to send, and the
@@ -49,6 +50,9 @@ final class Resync {
         this.begun = begun;
         this.bitmap = bitmap;
         this.differences = differences;
+        this.progress = differences.isPresent()
+                ? ResyncProgress.comparing(0, begun.volume().bytes())
+                : ResyncProgress.copying(0, 0);
         this.thread = new Thread(this::run, "resync " + side.group + "/" + side.name);
         thread.setDaemon(true);
     }
@@ -61,8 +65,7 @@ final class Resync {
         return thread.isAlive();
     }
 
-    /** Of what is seen in no bitmap, for people; else empty. */
-    String progress() {
+    ResyncProgress progress() {
         return progress;
     }
 
@@ -98,9 +101,10 @@ final class Resync {
         if (differences.isPresent() && !compare(differences.get(), call)) {
             return false;
         }
+        progress = ResyncProgress.copying(0, left(call));
         catchUp(call);
         for (int round = 0; round < 2 && !stopped; round++) {
-            side.jobs.copyDirty(bitmap, false, call);
+            copyDirty(false, call);
         }
         if (stopped) {
             return false; // and nobody would end what begins now
@@ -108,7 +112,7 @@ final class Resync {
         return side.frozen.during(call, () -> {
             for (int round = 0; round < LAST_ROUNDS && !stopped; round++) {
                 side.jobs.endJobs(call);
-                side.jobs.copyDirty(bitmap, false, call);
+                copyDirty(false, call);
                 side.jobs.startMirror(false, begun.volume().mode(), call);
                 while (side.jobs.mirror(call) == MirrorJobs.Mirroring.COPYING && !stopped) {
                     call.check("starting the mirror of " + side.name);
@@ -125,16 +129,27 @@ final class Resync {
         });
     }
 
+    /** Each round adds to the progress of the earlier ones, so that the copied amount never falls. */
+    private void copyDirty(boolean limited, Call call) throws HostException {
+        ResyncProgress before = progress;
+        long done = before.doneBytes();
+        side.jobs.copyDirty(
+                bitmap,
+                limited,
+                round -> progress = ResyncProgress.copying(
+                        done + round.doneBytes(), Math.max(before.totalBytes(), done + round.totalBytes())),
+                call);
+    }
+
     /** @return false if they cannot be compared */
     private boolean compare(Differences differences, Call call) {
         long all = begun.volume().bytes();
         long[] found = {0};
-        progress = "comparing with the replica: 0 %";
         try {
             differences.find(
                     () -> stopped,
-                    (at, differ) -> {
-                        progress = "comparing with the replica: " + at * 100 / all + " %";
+                    (end, differ) -> {
+                        progress = ResyncProgress.comparing(end, all);
                         if (!differ.isEmpty()) {
                             side.core.mark(bitmap, differ, all, side.front.socket(), exec, call);
                         }
@@ -150,8 +165,6 @@ final class Resync {
                 LOG.warn("Falling back to a full resync of {}/{}: {}", side.group, side.name, e.getMessage());
             }
             return false;
-        } finally {
-            progress = "";
         }
     }
 
@@ -163,7 +176,7 @@ final class Resync {
         long before = Long.MAX_VALUE;
         long left = left(call);
         while (side.jobs.holdsBack(left) && left < before && !stopped) {
-            side.jobs.copyDirty(bitmap, true, call);
+            copyDirty(true, call);
             before = left;
             left = left(call);
         }

@@ -11,6 +11,7 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.ResyncProgress;
 import sfo.protocol.model.Volume;
 
 /** On what DRBD 8.4.11 said, by utilities 9.22, while two machines went through these states. */
@@ -72,6 +73,21 @@ class DrbdStatesTest {
 
     private static Optional<String> unfit(String said, boolean ours, boolean alone) {
         return DrbdStates.unfit("r0", DrbdStatus.parse(said).orElseThrow(), ours, alone);
+    }
+
+    @Test
+    void theSourceOfAResyncReportsHowMuchOfTheDeviceIsInSync() {
+        ResyncProgress expected = ResyncProgress.copying((65496 - 62624) * 1024L, 65496 * 1024L);
+        assertThat(state(Role.PRIMARY, Sync.SYNCING, SOURCE, false).resync()).contains(expected);
+        assertThat(state(Role.PRIMARY, Sync.SYNCING, SOURCE.replace("SyncSource", "PausedSyncS"), false)
+                        .resync())
+                .contains(expected);
+        assertThat(state(Role.PRIMARY, Sync.SYNCING, SOURCE.replace("SyncSource", "WFBitMapS"), false)
+                        .resync())
+                .isEmpty();
+        assertThat(state(Role.PRIMARY, Sync.SOLO, ALONE, false).resync()).isEmpty();
+        assertThat(state(Role.PRIMARY, Sync.REPLICATING, PRIMARY, false).resync())
+                .isEmpty();
     }
 
     @Test

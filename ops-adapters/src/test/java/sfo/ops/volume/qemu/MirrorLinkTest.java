@@ -44,6 +44,7 @@ import sfo.ops.volume.fs.Mounts;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.ResyncProgress;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 import sfo.protocol.model.Volume.FileSystem;
@@ -566,7 +567,7 @@ class MirrorLinkTest {
             return 0;
         });
         assertThat(asked.await(30, TimeUnit.SECONDS)).isTrue();
-        assertThat(rig.b.state(volume).detail()).contains("comparing with the replica: 0 %");
+        assertThat(rig.b.state(volume).resync()).contains(ResyncProgress.comparing(0, volume.bytes()));
         assertThat(rig.a.state(volume).sync()).isEqualTo(Sync.INCONSISTENT);
         rig.b.in(() -> {
             rig.b.mirror.disconnect(GROUP, volume, call());

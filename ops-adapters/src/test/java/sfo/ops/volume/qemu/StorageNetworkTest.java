@@ -27,6 +27,7 @@ import sfo.ops.volume.Mirror;
 import sfo.ops.volume.SideBySide;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.ResyncProgress;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 import sfo.protocol.model.Volume.FileSystem;
@@ -165,10 +166,12 @@ class StorageNetworkTest {
         rig.begin(rig.a, rig.b, volume, FIRST);
         assertThat(job("mirror").path("speed").asLong()).isEqualTo(LIMIT);
         assertThat(job("mirror").path("ready").asBoolean()).isFalse();
+        assertThat(advancingCopy().totalBytes()).as("the full copy").isGreaterThanOrEqualTo(volume.bytes());
 
         rig.limitResyncs(1000 * LIMIT);
         rig.mirror(rig.a, rig.b, volume, FIRST);
         assertThat(job("mirror").path("speed").asLong()).as("once in sync").isZero();
+        assertThat(rig.a.state(volume).resync()).isEmpty();
 
         rig.limitResyncs(LIMIT);
         rig.b.in(() -> {
@@ -180,10 +183,26 @@ class StorageNetworkTest {
         rig.begin(rig.a, rig.b, volume, FIRST);
         Awaitility.await("what changed is copied")
                 .until(() -> job("copy").path("speed").asLong() == LIMIT);
+        assertThat(advancingCopy().totalBytes()).as("only the changes").isBetween(16L << 20, volume.bytes() - 1);
         rig.a.in(() -> {
             rig.a.mirror.disconnect(GROUP, volume, call());
             return 0;
         });
+    }
+
+    /** Waits until the primary has reported two different stages of an unfinished copy. */
+    private ResyncProgress advancingCopy() {
+        return copiedMoreThan(copiedMoreThan(0).doneBytes());
+    }
+
+    private ResyncProgress copiedMoreThan(long bytes) {
+        return Awaitility.await("more than " + bytes + " bytes are copied")
+                .atMost(60, TimeUnit.SECONDS)
+                .until(
+                        () -> rig.a.state(volume).resync().orElseThrow(),
+                        now -> now.phase().equals(ResyncProgress.COPYING)
+                                && now.doneBytes() > bytes
+                                && now.remainingBytes() > 0);
     }
 
     /** As the primary's daemon tells of it; missing if there is none. */
