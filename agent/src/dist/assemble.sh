@@ -25,7 +25,7 @@ install_program() {
 install_manual() {
     mkdir -p "$1/agent"
     cp ../README.md "$1"
-    cp -r docs "$1/agent"
+    cp -r docs monitoring "$1/agent"
     cp -r "$dist/licences" "$1"
 }
 

@@ -1,31 +1,200 @@
 package sfo.agent.web;
 
-import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
-import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
-import io.prometheus.metrics.model.snapshots.MetricSnapshots;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import sfo.agent.rules.alert.Observation;
+import sfo.agent.rules.definition.SkipRules;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.ResyncProgress;
+import sfo.protocol.model.ServiceRun;
+import sfo.protocol.model.Volume;
 
-/** Renders an observation in the Prometheus text format. */
+/** Renders an observation in the Prometheus text format. An unknown value has no series; it is never reported as 0. */
 final class Metrics {
-    private Metrics() {}
+    private static final List<String> MEMBER_STATES = List.of("up", "joining", "unreachable", "down", "absent");
+    private static final List<String> ROLES = List.of("active", "standby", "witness");
+    private static final Set<String> OUTAGES = Set.of("NOT-SERVED", SkipRules.OFFLINE);
+    private static final Set<Sync> BEHIND = Set.of(Sync.SOLO, Sync.SYNCING);
+
+    private final Observation seen;
+    private final Samples samples;
+
+    private Metrics(Observation seen) {
+        this.seen = seen;
+        this.samples = new Samples(seen.status().appliance(), seen.status().version());
+    }
 
     static byte[] render(Observation seen) {
-        GaugeSnapshot observed = GaugeSnapshot.builder()
-                .name("sfo_observation_timestamp_seconds")
-                .help("When the agent last determined its state")
-                .dataPoint(GaugeSnapshot.GaugeDataPointSnapshot.builder()
-                        .value(seen.at().toEpochMilli() / 1000.0)
-                        .build())
-                .build();
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        try {
-            PrometheusTextFormatWriter.create().write(out, MetricSnapshots.of(observed));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+        return new Metrics(seen).collect().text();
+    }
+
+    private Samples collect() {
+        samples.time(Metric.OBSERVATION_TIMESTAMP_SECONDS, seen.at());
+        samples.time(Metric.CERTIFICATE_EXPIRY_TIMESTAMP_SECONDS, seen.certificateExpiry(), "appliance");
+        samples.time(Metric.CERTIFICATE_EXPIRY_TIMESTAMP_SECONDS, seen.authorityExpiry(), "authority");
+        seen.status().members().forEach(this::member);
+        seen.status().groups().forEach(this::group);
+        seen.services().forEach(this::service);
+        for (Observation.VolumeUsage usage : seen.usage()) {
+            samples.count(Metric.VOLUME_USED_BYTES, usage.usedBytes(), usage.group(), usage.volume());
+            samples.count(Metric.VOLUME_SIZE_BYTES, usage.totalBytes(), usage.group(), usage.volume());
         }
-        return out.toByteArray();
+        // Oldest first, so that the newest operation of each kind remains.
+        seen.operations().stream()
+                .sorted(Comparator.comparing(Views.SagaView::lastStarted))
+                .forEach(this::operation);
+        return samples;
+    }
+
+    private void member(Views.MemberView member) {
+        String name = member.appliance();
+        samples.flag(
+                Metric.MEMBER_UP, member.state().equals("up") && !seen.down().contains(name), name);
+        MEMBER_STATES.forEach(state -> samples.flag(Metric.MEMBER_STATE, false, name, state));
+        samples.flag(Metric.MEMBER_STATE, true, name, member.state());
+        samples.flag(
+                Metric.MEMBER_MAINTENANCE,
+                seen.status().groups().stream()
+                        .anyMatch(group -> group.definition().maintenance().contains(name)),
+                name);
+    }
+
+    private void group(Views.GroupView group) {
+        String name = group.definition().name();
+        for (Views.GroupState state : Views.GroupState.values()) {
+            samples.flag(Metric.GROUP_STATE, state == group.state(), name, lower(state));
+        }
+        ROLES.forEach(role -> samples.flag(Metric.GROUP_ROLE, role.equals(role(group)), name, role));
+        samples.flag(Metric.GROUP_SERVING, isServing(group), name);
+        samples.count(Metric.GROUP_CLAIM_GENERATION, group.claim().generation(), name);
+        samples.flag(Metric.OPERATION_IN_PROGRESS, group.operation().isPresent(), name);
+        Optional.ofNullable(seen.readiness().get(name)).ifPresent(check -> readiness(group, check));
+        group.backups().forEach(this::backup);
+        if (group.state() != Views.GroupState.WITNESS) {
+            for (MirrorState mirror : group.mirrors()) {
+                group.definition().volume(mirror.volume()).ifPresent(volume -> replica(name, volume, mirror));
+            }
+        }
+    }
+
+    private String role(Views.GroupView group) {
+        String self = seen.status().appliance();
+        if (!group.definition().members().contains(self)) {
+            return "witness";
+        }
+        return group.claim().appliance().equals(self) ? "active" : "standby";
+    }
+
+    private static boolean isServing(Views.GroupView group) {
+        return group.servedHere()
+                && group.waiting().isEmpty()
+                && group.reasons().stream().noneMatch(reason -> OUTAGES.contains(reason.code()));
+    }
+
+    /** The active appliance has findings too, but it cannot know whether a standby would refuse a failover. */
+    private void readiness(Views.GroupView group, Views.CheckView check) {
+        if (role(group).equals("standby")) {
+            samples.flag(Metric.FAILOVER_READY, check.ready(), check.group());
+            samples.flag(Metric.FAILOVER_LOSSLESS, check.ready() && check.lossless(), check.group());
+        }
+        check.reasons().stream()
+                .collect(Collectors.groupingBy(
+                        reason -> List.of(reason.code(), lower(reason.weight())), Collectors.counting()))
+                .forEach((key, count) ->
+                        samples.count(Metric.FAILOVER_REASONS, count, check.group(), key.get(0), key.get(1)));
+    }
+
+    private void replica(String group, Volume volume, MirrorState mirror) {
+        for (Sync state : Sync.values()) {
+            samples.flag(Metric.REPLICA_STATE, state == mirror.sync(), group, volume.name(), lower(state));
+        }
+        if (volume.kind().hasReplica()) {
+            lag(group, volume, mirror);
+        }
+        mirror.resync().ifPresent(resync -> {
+            samples.count(Metric.RESYNC_DONE_BYTES, resync.doneBytes(), group, volume.name(), resync.phase());
+            samples.count(Metric.RESYNC_SIZE_BYTES, resync.totalBytes(), group, volume.name(), resync.phase());
+            samples.count(
+                    Metric.RESYNC_RATE_BYTES_PER_SECOND, resync.bytesPerSecond(), group, volume.name(), resync.phase());
+        });
+    }
+
+    /** A mirror's lag is known on its primary. Only the standby knows the age of the snapshot that it would serve. */
+    private void lag(String group, Volume volume, MirrorState mirror) {
+        boolean primary = mirror.role() == MirrorState.Role.PRIMARY;
+        if (volume.bySnapshots()) {
+            if (mirror.role() == MirrorState.Role.SECONDARY && mirror.sync() != Sync.NEW) {
+                lagSince(group, mirror);
+            }
+        } else if (primary && BEHIND.contains(mirror.sync())) {
+            lagSince(group, mirror);
+            long bytes = mirror.resync()
+                    .filter(resync -> resync.phase().equals(ResyncProgress.COPYING))
+                    .map(ResyncProgress::remainingBytes)
+                    .orElse(mirror.bytesBehind());
+            if (bytes > 0) { // 0 also stands for "unknown"
+                samples.count(Metric.REPLICA_LAG_BYTES, bytes, group, volume.name());
+            }
+        } else if (primary && mirror.sync() == Sync.REPLICATING && !volume.mirrorsAsynchronously()) {
+            samples.set(Metric.REPLICA_LAG_SECONDS, 0, group, volume.name());
+            samples.set(Metric.REPLICA_LAG_BYTES, 0, group, volume.name());
+        }
+    }
+
+    private void lagSince(String group, MirrorState mirror) {
+        mirror.since()
+                .ifPresent(since -> samples.set(
+                        Metric.REPLICA_LAG_SECONDS,
+                        Math.max(0, seconds(Duration.between(since, seen.at()))),
+                        group,
+                        mirror.volume()));
+    }
+
+    private void backup(Views.BackupView backup) {
+        samples.flag(Metric.BACKUP_VALID, backup.good(), backup.appliance(), backup.keptBy());
+        if (backup.good() && !backup.made().equals(Instant.EPOCH)) {
+            samples.time(Metric.BACKUP_TIMESTAMP_SECONDS, backup.made(), backup.appliance(), backup.keptBy());
+        }
+    }
+
+    private void service(Views.ServiceView service) {
+        if (service.state() != Views.ServiceState.DISABLED) {
+            service.runs().stream()
+                    .map(ServiceRun::outcome)
+                    .filter(outcome -> outcome == ServiceRun.Outcome.DONE || outcome == ServiceRun.Outcome.FAILED)
+                    .findFirst()
+                    .ifPresent(outcome -> samples.flag(
+                            Metric.SERVICE_LAST_RUN_SUCCESS,
+                            outcome == ServiceRun.Outcome.DONE,
+                            service.group(),
+                            service.service().name()));
+        }
+    }
+
+    /** An undo or move is the last word of the kind. It has succeeded when the saga that it continues is undone. */
+    private void operation(Views.SagaView saga) {
+        saga.duration().ifPresent(duration -> {
+            String kind = saga.kind().substring(saga.kind().lastIndexOf(' ') + 1);
+            String success = saga.handOverStarted().isPresent() ? "UNDONE" : "DONE";
+            samples.set(Metric.OPERATION_DURATION_SECONDS, seconds(duration), saga.group(), kind);
+            samples.time(Metric.OPERATION_END_TIMESTAMP_SECONDS, saga.ended().orElseThrow(), saga.group(), kind);
+            samples.flag(Metric.OPERATION_SUCCESS, saga.state().equals(success), saga.group(), kind);
+        });
+    }
+
+    private static double seconds(Duration duration) {
+        return duration.toMillis() / 1000.0;
+    }
+
+    private static String lower(Enum<?> value) {
+        return value.name().toLowerCase(Locale.ROOT);
     }
 }

@@ -1,0 +1,59 @@
+package sfo.agent.web;
+
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * The gauges of {@code /metrics}. Dashboards and alert rules depend on the names and labels, so they never change. Every
+ * series also has the label {@code appliance}, which names the reporting appliance.
+ */
+enum Metric {
+    OBSERVATION_TIMESTAMP_SECONDS("When the agent last determined the state that these metrics describe"),
+    MEMBER_UP("1 if the member is in the cluster and sends heartbeats", "member"),
+    MEMBER_STATE("1 for the member's state in the cluster membership", "member", "state"),
+    MEMBER_MAINTENANCE("1 if the member is in maintenance", "member"),
+    GROUP_STATE("1 for the group's state on this appliance", "group", "state"),
+    GROUP_ROLE("1 for this appliance's role in the group", "group", "role"),
+    GROUP_SERVING("1 if this appliance serves the group and knows of no unavailable resource", "group"),
+    GROUP_CLAIM_GENERATION("The generation of the group's claim", "group"),
+    FAILOVER_READY("1 if no finding would refuse a failover to this standby", "group"),
+    FAILOVER_LOSSLESS("1 if a failover to this standby would proceed and lose no write", "group"),
+    FAILOVER_REASONS("The number of readiness findings with this reason code", "group", "code", "weight"),
+    REPLICA_STATE("1 for the volume's replication state on this appliance", "group", "volume", "state"),
+    REPLICA_LAG_BYTES("The data that the replica is known to lack", "group", "volume"),
+    REPLICA_LAG_SECONDS("The time since the replica last had every write", "group", "volume"),
+    RESYNC_DONE_BYTES("The data that the current resync phase has processed", "group", "volume", "phase"),
+    RESYNC_SIZE_BYTES("The data that the current resync phase must process", "group", "volume", "phase"),
+    RESYNC_RATE_BYTES_PER_SECOND("The recent rate of the current resync phase", "group", "volume", "phase"),
+    VOLUME_USED_BYTES("The used space of the mounted volume", "group", "volume"),
+    VOLUME_SIZE_BYTES("The used space plus the space that clients can still use", "group", "volume"),
+    BACKUP_VALID("1 if the newest config backup is valid", "source", "stored_on"),
+    BACKUP_TIMESTAMP_SECONDS("When the newest config backup was made, if it is valid", "source", "stored_on"),
+    SERVICE_LAST_RUN_SUCCESS("1 if the last finished run of the auto-service succeeded", "group", "service"),
+    OPERATION_IN_PROGRESS("1 while an operation on the group is open", "group"),
+    OPERATION_DURATION_SECONDS("The duration of the last operation of this kind", "group", "operation"),
+    OPERATION_END_TIMESTAMP_SECONDS("When the last operation of this kind ended", "group", "operation"),
+    OPERATION_SUCCESS("1 if the last operation of this kind succeeded", "group", "operation"),
+    CERTIFICATE_EXPIRY_TIMESTAMP_SECONDS("When the certificate expires", "certificate");
+
+    private final String help;
+    /** Separated by commas, because the fields of an enum must be of immutable types. */
+    private final String labels;
+
+    Metric(String help, String... labels) {
+        this.help = help;
+        this.labels = String.join(",", labels);
+    }
+
+    String fullName() {
+        return "sfo_" + name().toLowerCase(Locale.ROOT);
+    }
+
+    String help() {
+        return help;
+    }
+
+    List<String> labels() {
+        return labels.isEmpty() ? List.of() : List.of(labels.split(",", -1));
+    }
+}

@@ -1,0 +1,236 @@
+package sfo.agent.web;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static sfo.agent.cli.FakeOperations.G1;
+import static sfo.agent.cli.FakeOperations.NOW;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import sfo.agent.cli.FakeOperations;
+import sfo.agent.rules.alert.Observation;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.AutoService;
+import sfo.protocol.model.AutoService.Retention;
+import sfo.protocol.model.AutoService.Selection;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ResyncProgress;
+import sfo.protocol.model.ServiceRun;
+
+/** The metrics of the active appliance a, whose standby b has just stopped sending heartbeats. */
+class MetricsTest {
+    private static final Claim CLAIM = new Claim(3, "a", "0123456789abcdef");
+    private static final MirrorState RESYNCING = mirror(Sync.SYNCING, 5)
+            .withResync(Optional.of(ResyncProgress.copying(300, 1000).withRate(70)));
+    private static final Views.SagaView FAILOVER = saga("failover", "DONE", 60, 62, Optional.empty());
+
+    private static MirrorState mirror(Sync sync, long behind) {
+        return new MirrorState(
+                "g1",
+                "tank",
+                MirrorState.Role.PRIMARY,
+                CLAIM,
+                sync,
+                Optional.of(NOW.minusSeconds(720)),
+                behind,
+                "",
+                "");
+    }
+
+    private static Views.SagaView saga(
+            String kind, String state, long started, long ended, Optional<Instant> handOver) {
+        return new Views.SagaView(
+                "g1-" + started,
+                "g1",
+                kind,
+                CLAIM,
+                state,
+                "root",
+                "",
+                Instant.ofEpochSecond(started),
+                Optional.of(Instant.ofEpochSecond(ended)),
+                List.of(),
+                Optional.empty(),
+                List.of(),
+                handOver,
+                false);
+    }
+
+    private static Reason reason(String code, String text) {
+        return new Reason(code, Reason.Weight.BLOCKS, text, "");
+    }
+
+    private static Views.ServiceView failedService() {
+        AutoService service = new AutoService(
+                "hourly",
+                AutoService.Kind.SNAP,
+                "tank",
+                "@hourly",
+                "UTC",
+                new Retention(2, 0),
+                "",
+                "",
+                false,
+                Selection.NONE,
+                true,
+                NOW);
+        List<ServiceRun> runs = List.of(
+                new ServiceRun("a", NOW, Optional.empty(), ServiceRun.Outcome.RUNNING, ""),
+                new ServiceRun("a", NOW, Optional.of(NOW), ServiceRun.Outcome.FAILED, ""),
+                new ServiceRun("a", NOW, Optional.of(NOW), ServiceRun.Outcome.DONE, ""));
+        return new Views.ServiceView("g1", service, Views.ServiceState.RUNNING, Optional.empty(), runs);
+    }
+
+    private static String render(MirrorState mirror, List<Reason> reasons, Views.SagaView... operations) {
+        return renderOn("a", mirror, reasons, operations);
+    }
+
+    private static String renderOn(
+            String self, MirrorState mirror, List<Reason> reasons, Views.SagaView... operations) {
+        Views.GroupView group = new Views.GroupView(
+                G1,
+                Views.GroupState.DEGRADED,
+                CLAIM,
+                self.equals("a"),
+                "",
+                List.of(mirror),
+                List.of(FakeOperations.backup(17)),
+                reasons,
+                Optional.empty());
+        List<Views.MemberView> members = List.of(
+                new Views.MemberView("a", "", "up", true, true, Optional.empty()),
+                new Views.MemberView("b", "", "up", false, false, Optional.empty()));
+        List<Reason> findings = List.of(reason("MIRROR-UNFIT", "one"), reason("MIRROR-UNFIT", "two"));
+        Observation seen = new Observation(
+                NOW,
+                new Views.StatusView(self, "1.2.3", "boot", members, List.of(group)),
+                List.of("b"),
+                Map.of("g1", new Views.CheckView("g1", false, true, findings, Optional.empty())),
+                List.of(failedService()),
+                List.of(new Observation.VolumeUsage("g1", "tank", 40, 100)),
+                List.of(operations),
+                Instant.ofEpochSecond(2000),
+                Instant.ofEpochSecond(3000));
+        return new String(Metrics.render(seen), UTF_8);
+    }
+
+    /** Without the quotes and the label {@code appliance}. */
+    private static List<String> samples(String text) {
+        return text.replace("\"", "")
+                .replaceAll("appliance=[ab],?", "")
+                .lines()
+                .filter(line -> !line.startsWith("#"))
+                .toList();
+    }
+
+    private static List<String> matches(String regex, String text) {
+        return Pattern.compile(regex, Pattern.MULTILINE)
+                .matcher(text)
+                .results()
+                .map(match -> match.group(1))
+                .toList();
+    }
+
+    @Test
+    void theObservationIsReported() {
+        assertThat(samples(render(RESYNCING, List.of(), FAILOVER)))
+                .contains(
+                        "sfo_build_info{version=1.2.3} 1",
+                        "sfo_observation_timestamp_seconds{} " + (double) NOW.getEpochSecond(),
+                        "sfo_member_up{member=a} 1.0",
+                        "sfo_member_up{member=b} 0.0",
+                        "sfo_member_state{member=b,state=up} 1.0",
+                        "sfo_group_state{group=g1,state=degraded} 1.0",
+                        "sfo_group_state{group=g1,state=normal} 0.0",
+                        "sfo_group_role{group=g1,role=active} 1.0",
+                        "sfo_group_role{group=g1,role=standby} 0.0",
+                        "sfo_group_serving{group=g1} 1.0",
+                        "sfo_failover_reasons{code=MIRROR-UNFIT,group=g1,weight=blocks} 2.0",
+                        "sfo_replica_lag_bytes{group=g1,volume=tank} 700.0",
+                        "sfo_replica_lag_seconds{group=g1,volume=tank} 720.0",
+                        "sfo_resync_done_bytes{group=g1,phase=copying,volume=tank} 300.0",
+                        "sfo_resync_size_bytes{group=g1,phase=copying,volume=tank} 1000.0",
+                        "sfo_resync_rate_bytes_per_second{group=g1,phase=copying,volume=tank} 70.0",
+                        "sfo_volume_used_bytes{group=g1,volume=tank} 40.0",
+                        "sfo_volume_size_bytes{group=g1,volume=tank} 100.0",
+                        "sfo_backup_timestamp_seconds{source=a,stored_on=b} " + (double) (NOW.getEpochSecond() - 245),
+                        "sfo_service_last_run_success{group=g1,service=hourly} 0.0",
+                        "sfo_certificate_expiry_timestamp_seconds{certificate=appliance} 2000.0",
+                        "sfo_certificate_expiry_timestamp_seconds{certificate=authority} 3000.0");
+    }
+
+    @Test
+    void onlyAStandbyGivesAVerdictAndARefusedFailoverIsNotLossless() {
+        assertThat(render(RESYNCING, List.of())).doesNotContain("sfo_failover_ready", "sfo_failover_lossless");
+        assertThat(samples(renderOn("b", RESYNCING, List.of())))
+                .contains(
+                        "sfo_group_role{group=g1,role=standby} 1.0",
+                        "sfo_failover_ready{group=g1} 0.0",
+                        "sfo_failover_lossless{group=g1} 0.0");
+    }
+
+    @Test
+    void aGroupWithAnUnavailableResourceIsNotServed() {
+        assertThat(samples(render(RESYNCING, List.of(reason("NOT-SERVED", "smbd is down")))))
+                .contains("sfo_group_serving{group=g1} 0.0");
+    }
+
+    @Test
+    void theLagIsZeroOnlyIfThatIsKnown() {
+        assertThat(samples(render(mirror(Sync.REPLICATING, 0), List.of())))
+                .contains(
+                        "sfo_replica_lag_bytes{group=g1,volume=tank} 0.0",
+                        "sfo_replica_lag_seconds{group=g1,volume=tank} 0.0")
+                .noneMatch(line -> line.startsWith("sfo_resync"));
+        assertThat(render(mirror(Sync.SOLO, 0), List.of())).doesNotContain("sfo_replica_lag_bytes");
+        assertThat(render(mirror(Sync.FAILED, 0), List.of())).doesNotContain("sfo_replica_lag");
+    }
+
+    @Test
+    void theNewestOperationOfEachKindIsReportedAndAnUndoCountsFromItsOwnStart() {
+        Views.SagaView rolledBack = saga("failover", "UNDONE", 100, 105, Optional.empty());
+        Views.SagaView undo = saga("failover, undo", "UNDONE", 10, 53, Optional.of(Instant.ofEpochSecond(50)));
+        assertThat(samples(render(RESYNCING, List.of(), rolledBack, FAILOVER, undo)))
+                .contains(
+                        "sfo_operation_duration_seconds{group=g1,operation=failover} 5.0",
+                        "sfo_operation_end_timestamp_seconds{group=g1,operation=failover} 105.0",
+                        "sfo_operation_success{group=g1,operation=failover} 0.0",
+                        "sfo_operation_duration_seconds{group=g1,operation=undo} 3.0",
+                        "sfo_operation_success{group=g1,operation=undo} 1.0");
+    }
+
+    @Test
+    void theManualListsExactlyTheRealMetricsWithTheirLabels() throws IOException {
+        String page = Files.readString(Path.of("docs/metrics.md"));
+        assertThat(matches("^\\| `(sfo_\\w+)`", page)).containsExactlyInAnyOrderElementsOf(realNames());
+        for (Metric metric : Metric.values()) {
+            List<String> row = matches("^\\| `" + metric.fullName() + "` \\|([^|]*)", page);
+            assertThat(row).as(metric.fullName()).hasSize(1);
+            assertThat(matches("`(\\w+)`", row.get(0))).as(metric.fullName()).isEqualTo(metric.labels());
+        }
+    }
+
+    @Test
+    void theRulesAndTheDashboardUseOnlyRealMetrics() throws IOException {
+        for (String file : List.of("alerts.yml", "alerts-test.yml", "grafana-dashboard.json")) {
+            assertThat(matches("(sfo_\\w+)", Files.readString(Path.of("monitoring", file))))
+                    .as(file)
+                    .isNotEmpty()
+                    .isSubsetOf(realNames());
+        }
+    }
+
+    private static List<String> realNames() {
+        return matches("^# TYPE (\\w+)", renderOn("b", RESYNCING, List.of(), FAILOVER));
+    }
+}
