@@ -32,7 +32,7 @@ final class WebDemo {
               undo             Fail back to appliance a
               move             Move the group to the standby
               status           Show the state of the group and the client
-              sfo ARGS         Run any sfo command on the active appliance, such as: sfo history
+              sfo ARGS         Run any other command on the active appliance, such as: sfo history
               b sfo ARGS       Run it on a given appliance, such as: b sfo check demo
               help             Show this list and the dashboards' addresses
               quit             Check for lost writes, remove everything and exit
@@ -128,8 +128,8 @@ final class WebDemo {
             case "a", "b" -> sfo(typed.get(0), rest.indexOf("sfo") == 0 ? rest.subList(1, rest.size()) : rest);
             case "sfo" -> sfo(rest.indexOf("failover") == 0 ? standby() : activeOrAny(), rest);
             default ->
-                out.println("Unknown command \"" + typed.get(0) + "\". To run an sfo command, type: sfo " + typed.get(0)
-                        + ". For the list of commands, type: help");
+                out.println("Unknown command \"" + typed.get(0) + "\". To pass it to the agent, type: sfo "
+                        + typed.get(0) + ". For the list of commands, type: help");
         }
     }
 

@@ -23,6 +23,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import sfo.agent.failover.Retry;
 import sfo.agent.rules.backup.BackupRules;
 import sfo.agent.rules.backup.BackupRules.Holding;
@@ -36,6 +37,7 @@ import sfo.ops.api.HostException;
 import sfo.protocol.control.Views.StorageView;
 import sfo.protocol.control.Views.SurveyView;
 import sfo.protocol.events.RegistryEvent;
+import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
@@ -223,7 +225,9 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
 
     private void updateGate(Known known, Changed changed) {
         states.put(changed.group(), changed.state());
-        GatedAddresses.of(around.self(), known.groups(), states).ifPresent(around.host()::gate);
+        GatedAddresses.of(around.self(), known.groups(), states)
+                .map(all -> all.stream().map(Cidr::address).collect(Collectors.toSet()))
+                .ifPresent(around.host()::gate);
     }
 
     private void backUp(Known known) {

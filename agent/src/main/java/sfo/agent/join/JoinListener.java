@@ -17,6 +17,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import sfo.agent.startup.HttpLimits;
 import sfo.agent.tls.Tls;
 import sfo.config.load.Settings;
 import sfo.protocol.json.Json;
@@ -37,6 +38,7 @@ final class JoinListener {
 
     JoinListener(Settings settings, Admission admission) throws IOException {
         SSLContext tls = Tls.contextWithAuthority(settings.tls());
+        HttpLimits.apply();
         server = HttpsServer.create(
                 new InetSocketAddress(
                         settings.endpoint().host(), settings.joining().port()),

@@ -95,7 +95,7 @@ public final class WebServer implements AutoCloseable {
         }
         if (!List.of("GET", "HEAD").contains(exchange.getRequestMethod())) {
             exchange.getResponseHeaders().set("Allow", "GET, HEAD");
-            return Response.text(405, "This interface is read-only. Make changes with the sfo command.");
+            return Response.text(405, "This interface is read-only. Make changes on the command line.");
         }
         String path = Objects.requireNonNullElse(exchange.getRequestURI().getRawPath(), "");
         if (path.startsWith("/api/") && "cross-site".equals(request.getFirst("Sec-Fetch-Site"))) {

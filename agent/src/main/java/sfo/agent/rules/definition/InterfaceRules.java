@@ -75,7 +75,7 @@ public final class InterfaceRules {
         return slot.addresses().stream()
                 .filter(address -> before.interfaces().stream()
                         .flatMap(old -> old.addresses().stream())
-                        .noneMatch(old -> old.address().equals(address.address())))
+                        .noneMatch(old -> old.host().equals(address.host())))
                 .toList();
     }
 

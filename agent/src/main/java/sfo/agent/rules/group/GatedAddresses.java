@@ -1,6 +1,5 @@
 package sfo.agent.rules.group;
 
-import java.net.InetAddress;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
@@ -16,7 +15,7 @@ public final class GatedAddresses {
      * The addresses of all groups of which {@code self} is a member. Empty until every known group has been read from the
      * journal, so that a starting agent does not open the gate of a group that it reads later.
      */
-    public static Optional<Set<InetAddress>> of(String self, Collection<String> known, Map<String, GroupState> states) {
+    public static Optional<Set<Cidr>> of(String self, Collection<String> known, Map<String, GroupState> states) {
         if (!states.keySet().containsAll(known)) {
             return Optional.empty();
         }
@@ -27,7 +26,6 @@ public final class GatedAddresses {
                         .anyMatch(terms -> terms.members().contains(self)))
                 .flatMap(group -> group.interfaces().stream())
                 .flatMap(slot -> slot.addresses().stream())
-                .map(Cidr::address)
                 .collect(Collectors.toSet()));
     }
 }

@@ -92,7 +92,7 @@ public final class GroupViews {
                                 + "; reboot this appliance to clear anything the operation left behind, then run: sfo resolve "
                                 + definition.name()
                         : k.waiting(),
-                k.mirrors(),
+                ResyncRules.withPrimaryProgress(k.mirrors(), k.replicas()),
                 List.of(),
                 Stream.of(
                                 reasons,

@@ -29,8 +29,8 @@ class GatedAddressesTest {
     @Test
     void everyMemberGatesTheAddressesOfItsOwnGroups() {
         Map<String, GroupState> states = Map.of("g", group("g", V4, "a", "b"), "h", group("h", V6, "c", "b"));
-        assertThat(GatedAddresses.of("b", states.keySet(), states)).contains(Set.of(V4.address(), V6.address()));
-        assertThat(GatedAddresses.of("a", states.keySet(), states)).contains(Set.of(V4.address()));
+        assertThat(GatedAddresses.of("b", states.keySet(), states)).contains(Set.of(V4, V6));
+        assertThat(GatedAddresses.of("a", states.keySet(), states)).contains(Set.of(V4));
     }
 
     @Test
