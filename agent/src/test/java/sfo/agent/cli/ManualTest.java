@@ -38,8 +38,8 @@ class ManualTest {
             Pattern.compile("\\.?(agent|protocol|config|ops-adapters|it-tests|ci|mvnw)(/\\S+)?");
 
     /** These need a file or a third appliance that the fake agent lacks, so they are parsed but not run. */
-    private static final Pattern PARSED_ONLY =
-            Pattern.compile("sfo (init|join)( .*)?|sfo (share import|group replace|backup export|backup restore) .*");
+    private static final Pattern PARSED_ONLY = Pattern.compile(
+            "sfo (init|join)( .*)?|sfo (share import|group replace|backup export|backup restore|support-bundle) .*");
 
     @Test
     void readmeHasAtMostAThousandWords() throws IOException {
