@@ -68,7 +68,7 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         /** of the member {@code other} */
         MAINTENANCE_ON,
         MAINTENANCE_OFF,
-        /** on whoever serves: another address or NIC; {@code number} says which */
+        /** on the active appliance: another address or NIC; {@code number} says which */
         CHANGE_INTERFACE,
         /** on the active appliance: every volume gets a larger size */
         GROW

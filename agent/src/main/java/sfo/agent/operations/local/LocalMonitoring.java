@@ -17,6 +17,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import sfo.agent.group.Failures;
 import sfo.agent.group.GroupMember;
 import sfo.agent.group.Groups;
@@ -43,6 +45,7 @@ import sfo.protocol.model.Reason;
 
 /** Observes this appliance through its other operations. */
 final class LocalMonitoring implements MonitoringOperations {
+    private static final Logger LOG = LoggerFactory.getLogger(LocalMonitoring.class);
     private static final Duration LIMIT = Duration.ofMillis(500);
     /** The interval of the complete check, which probes the hosts and the network. */
     private static final Duration FULL_CHECK = Duration.ofMinutes(2);
@@ -59,6 +62,9 @@ final class LocalMonitoring implements MonitoringOperations {
     private final Map<String, Findings> findings = new ConcurrentHashMap<>();
     /** At most one probe for each volume, so that a hung one blocks only one thread. */
     private final Map<Path, CompletableFuture<Observation.VolumeUsage>> probes = new ConcurrentHashMap<>();
+
+    /** By volume, the error that was logged last. */
+    private final Map<String, String> usageErrors = new ConcurrentHashMap<>();
 
     private record Findings(long nanos, Claim claim, List<Reason> reasons) {}
 
@@ -219,8 +225,16 @@ final class LocalMonitoring implements MonitoringOperations {
                                                 .blocking(() -> usage(group.name(), volume.name(), point))
                                                 .toCompletableFuture())
                         .thenApply(Optional::of)
-                        .exceptionally(unmounted -> Optional.empty())
+                        .exceptionally(e -> unknownUsage(group.name() + "/" + volume.name(), e))
                         .completeOnTimeout(Optional.empty(), LIMIT.toMillis(), TimeUnit.MILLISECONDS));
+    }
+
+    private Optional<Observation.VolumeUsage> unknownUsage(String volume, Throwable error) {
+        String why = Failures.why(error);
+        if (!why.equals(usageErrors.put(volume, why))) {
+            LOG.warn("Cannot read the usage of volume {}, so it raises no VOLUME_FULL alert: {}", volume, why);
+        }
+        return Optional.empty();
     }
 
     private static Observation.VolumeUsage usage(String group, String volume, Path point) throws IOException {
