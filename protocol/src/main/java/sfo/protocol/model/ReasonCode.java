@@ -314,7 +314,7 @@ public enum ReasonCode {
     NFS_REMOUNT_NEEDED(
             Area.HOST,
             "An NFS export is on a snapshot-replicated volume, so its file handles go stale at a failover",
-            "Remount on the clients afterwards, or use [another volume type](shares.md#nfs)",
+            "Remount on the clients afterwards, or use [another volume type](nfs.md)",
             Weight.WARNS),
     NOT_SERVED(
             Area.HOST,

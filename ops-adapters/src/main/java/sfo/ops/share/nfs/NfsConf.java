@@ -15,25 +15,6 @@ import sfo.protocol.plan.Resource.NfsServer;
 
 /** Renders a group's ganesha.conf. The same server definition produces the same text on every host. */
 public final class NfsConf {
-    /**
-     * How long a client may be silent before its NFSv4 state can be given to others, in seconds. Clients renew after two
-     * thirds of it, so this is the longest break of the wire that they ride out without losing a lock.
-     */
-    static final int LEASE = 8;
-
-    /**
-     * How long after a start only reclaims are taken, in seconds: the lease, so that a client that is idle finds out at
-     * its next renewal (at most 2/3 of the lease later), and two more to reconnect. Not shorter: an idle client would
-     * come too late and lose its locks to another one. It ends early once all clients that the recovery folder knows have
-     * reclaimed, at once if it knows none.
-     *
-     * <p>It delays opens and creates by NFSv4 clients, and nothing else: reads and writes on NFSv3 handles go on. It can
-     * end early only because NFSv3 locks (NLM) are off: their clients never say that they have reclaimed all, and without
-     * a status monitor whose state travels as well they would lose their locks silently at a failover. NFSv3 clients
-     * mount with {@code nolock}; who needs locks takes NFSv4.
-     */
-    static final int GRACE = LEASE + 2;
-
     public static final Set<String> OPTIONS = Set.of(
             "Anonymous_Gid",
             "Anonymous_Uid",
@@ -64,21 +45,7 @@ public final class NfsConf {
      */
     public static String render(NfsServer server) throws HostException {
         ShareDirectories.distinct(server.shares());
-        StringBuilder out = new StringBuilder();
-        out.append("# Made by simple-failover for group ").append(server.group());
-        out.append("; changes are lost. See: sfo share\n");
-        out.append("NFS_CORE_PARAM {\n    Protocols = 3, 4;\n    NFS_Port = 2049;\n    MNT_Port = 20048;\n");
-        out.append("    mount_path_pseudo = true;\n    fsid_device = false;\n");
-        out.append("    Enable_NLM = false;\n    Enable_RQUOTA = false;\n    Enable_UDP = Mount;\n}\n");
-        out.append("NFSv4 {\n    Minor_Versions = 0, 1, 2;\n    Graceless = false;\n");
-        out.append("    Lease_Lifetime = ").append(LEASE).append(";\n");
-        out.append("    Grace_Period = ").append(GRACE).append(";\n");
-        out.append("    Only_Numeric_Owners = true;\n");
-        out.append("    Server_Scope = \"").append(server.group()).append("\";\n");
-        out.append("    Server_Owner = \"").append(server.group()).append("\";\n");
-        out.append("    RecoveryBackend = fs;\n");
-        out.append("    RecoveryRoot = \"").append(server.state()).append("\";\n}\n");
-        out.append("LOG {\n    Default_Log_Level = EVENT;\n}\n");
+        StringBuilder out = new StringBuilder(NfsGlobals.render(server));
         List<Share> sorted =
                 server.shares().stream().sorted(Comparator.comparing(Share::id)).toList();
         for (Share share : sorted) {

@@ -39,7 +39,7 @@ class NfsConfTest {
 
     @Test
     void graceOutlastsTheLeaseSoThatAnIdleClientCanReclaim() {
-        assertThat(NfsConf.GRACE).isGreaterThan(NfsConf.LEASE);
+        assertThat(NfsGlobals.GRACE).isGreaterThan(NfsGlobals.LEASE);
     }
 
     @ParameterizedTest

@@ -198,7 +198,7 @@ class NfsServerOnHostTest extends AdapterContract<NfsServer> {
             assertThat(lab.client("nfs-cat", url("one/hello", 4)).err()).contains("NFS4ERR_GRACE");
             assertThat(lab.client("nfs-cat", url("one/hello", 3)).out()).isEqualTo("hello from one");
         }
-        await().atMost(Duration.ofSeconds(NfsConf.GRACE + 10L))
+        await().atMost(Duration.ofSeconds(NfsGlobals.GRACE + 10L))
                 .until(() -> lab.client("nfs-cat", url("one/hello", 4)).ok());
     }
 
