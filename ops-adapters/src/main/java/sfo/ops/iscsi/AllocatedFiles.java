@@ -51,7 +51,7 @@ public final class AllocatedFiles implements LunFiles {
             Files.createDirectories(folder);
             Files.deleteIfExists(fresh);
             // fallocate takes all there is before it fails, and so would clients' writes meanwhile
-            long free = Files.getFileStore(folder).getUsableSpace();
+            long free = unreserved(folder, call);
             if (free < lun.bytes()) {
                 throw new HostException("not enough space for a LUN of " + (lun.bytes() >> 20) + " MiB: volume "
                         + lun.volume() + " has " + (free >> 20) + " MiB free; free up space or specify a smaller size");
@@ -77,7 +77,7 @@ public final class AllocatedFiles implements LunFiles {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             long size = channel.size();
             long more = lun.bytes() - size;
-            long free = Files.getFileStore(file).getUsableSpace();
+            long free = unreserved(Objects.requireNonNull(file.getParent()), call);
             if (free < more) {
                 throw new HostException("the LUN needs " + (more >> 20) + " MiB more, but volume " + lun.volume()
                         + " has " + (free >> 20) + " MiB free; free up space, or enlarge the volume with sfo cdp grow");
@@ -99,6 +99,17 @@ public final class AllocatedFiles implements LunFiles {
         } catch (IOException e) {
             throw new HostException("cannot grow " + file + ": " + e, e);
         }
+    }
+
+    /** The free space, less what initiators have discarded from the LUNs in {@code directory} and may write again. */
+    private long unreserved(Path directory, Call call) throws HostException, IOException {
+        long discarded = exec.need(
+                        call, "find", directory.toString(), "-maxdepth", "1", "-type", "f", "-printf", "%s %b\\n")
+                .lines()
+                .map(line -> line.split(" ", 2))
+                .mapToLong(file -> Math.max(0, Long.parseLong(file[0]) - 512 * Long.parseLong(file[1])))
+                .sum();
+        return Math.max(0, Files.getFileStore(directory).getUsableSpace() - discarded);
     }
 
     @Override

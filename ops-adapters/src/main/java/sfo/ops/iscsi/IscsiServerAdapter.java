@@ -204,7 +204,7 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
             Disk disk = entry.getValue();
             if (!disk.equals(from.disks().get(entry.getKey()))) {
                 control.newLun(id, entry.getKey(), disk.path(), disk.sync(), call);
-                control.updateLun(id, entry.getKey(), identity(disk), call);
+                control.updateLun(id, entry.getKey(), identity(disk) + ",thin_provisioning=1", call);
             }
         }
         for (String user : to.accounts()) {

@@ -217,6 +217,7 @@ final class LioTargets {
                 write(made.resolve("wwn/vendor_id"), "SFO");
                 write(made.resolve("wwn/product_id"), "MIRRORED");
                 write(made.resolve("enable"), "1");
+                write(made.resolve("attrib/emulate_tpu"), "1");
                 link(folder(door.resolve("lun/lun_" + entry.getKey())), made);
                 for (Path acl : folders(door.resolve("acls"))) {
                     admit(acl, door, entry.getKey());

@@ -80,6 +80,8 @@ final class CoreDaemon {
         file.put("node-name", BACKING);
         file.put("filename", backing.toString());
         file.put("discard", "unmap");
+        // Zeros free their space, on the primary and on the replica. Discards do not pass the mirror of QEMU 7.2.
+        file.put("detect-zeroes", "unmap");
         file.put("cache", Map.of("direct", direct));
         return List.of("--blockdev", Json.text(file), "--blockdev", Json.text(volume(BACKING, bytes)));
     }
@@ -240,7 +242,7 @@ final class CoreDaemon {
     }
 
     private static Map<String, Object> remoteOver(String link) {
-        return Map.of("driver", "raw", "node-name", REMOTE, "file", link);
+        return Map.of("driver", "raw", "node-name", REMOTE, "file", link, "discard", "unmap");
     }
 
     private void dropUnusedLinks(Call call) throws HostException {
@@ -257,6 +259,8 @@ final class CoreDaemon {
         Map<String, Object> node = Map.of(
                 "driver",
                 "nbd",
+                "discard",
+                "unmap",
                 "node-name",
                 name,
                 "server",

@@ -30,6 +30,8 @@ final class FrontEnd {
     /** How long the second daemon waits for a core daemon that is started anew, before writes fail. */
     private static final int RECONNECT_SECONDS = 30;
 
+    private static final int ENOSYS = 38;
+
     final StorageDaemon daemon;
     private final Exec exec;
     private final Path folder;
@@ -139,8 +141,6 @@ final class FrontEnd {
         Map<String, Object> client = Map.of(
                 "driver",
                 "nbd",
-                "node-name",
-                "volume",
                 "server",
                 Map.of("type", "unix", "path", socket().toString()),
                 "export",
@@ -149,10 +149,24 @@ final class FrontEnd {
                 RECONNECT_SECONDS);
         return List.of(
                 "--blockdev",
-                Json.text(client),
+                Json.text(refusingDiscards(client)),
                 "--export",
                 "type=fuse,id=file,node-name=volume,writable=on,growable=off,mountpoint="
                         + StorageDaemon.escaped(file()));
+    }
+
+    /**
+     * A loop device punches a hole both to discard and to write zeros. QEMU 7.2 turns a hole into a discard, and its mirror
+     * drops discards, so the old data would stay. After ENOSYS, FUSE reports that holes are not supported, and the kernel
+     * writes the zeros itself.
+     */
+    private static Map<String, Object> refusingDiscards(Map<String, Object> client) {
+        return Map.of(
+                "driver", "blkdebug",
+                "node-name", "volume",
+                "discard", "unmap",
+                "inject-error", List.of(Map.of("event", "none", "iotype", "discard", "errno", ENOSYS)),
+                "image", client);
     }
 
     /** The volume is neither device nor file any more; nor is what a dead one left. Refused while somebody uses it. */
