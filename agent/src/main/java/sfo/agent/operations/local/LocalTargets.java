@@ -56,11 +56,17 @@ final class LocalTargets implements TargetOperations {
 
     @Override
     public CompletionStage<Answer> createTarget(Requests.NewTarget n, Operator by) {
-        return served(
-                n.group(),
-                d -> new Wanted(Optional.empty(), TargetRules.made(d, n, LocalTargets::serial), secret(n.chap())),
-                "target " + n.name() + " was created",
-                by);
+        return access.snapshots().thenCompose(all -> {
+            List<GroupDefinition> known = all.stream()
+                    .flatMap(group -> group.state().definition().stream())
+                    .toList();
+            return served(
+                    n.group(),
+                    d -> new Wanted(
+                            Optional.empty(), TargetRules.made(d, n, LocalTargets::serial, known), secret(n.chap())),
+                    "target " + n.name() + " was created",
+                    by);
+        });
     }
 
     @Override

@@ -1,10 +1,14 @@
 package sfo.agent.rules.definition;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
@@ -14,28 +18,51 @@ import sfo.protocol.model.Lun;
 
 /** Validates and changes a group's iSCSI targets. An invalid change throws {@link Invalid}. */
 public final class TargetRules {
+    /** The first release numbered each group's targets from 1, and a member of that release adds 1 to the highest ID. */
+    private static final int FIRST_ID = 1_000;
+
+    private static final int IDS = 31_000;
+
     private TargetRules() {}
 
     /**
      * The new target as it will be.
      *
      * @param serials each time another one, unlike that of any other disk anywhere
+     * @param known all groups that this appliance knows
      */
-    public static IscsiTarget made(GroupDefinition d, Requests.NewTarget n, Supplier<String> serials) {
+    public static IscsiTarget made(
+            GroupDefinition d, Requests.NewTarget n, Supplier<String> serials, Collection<GroupDefinition> known) {
         if (n.luns().isEmpty()) {
             throw new Invalid("size", "", "a size for each LUN of target " + n.name());
         }
-        int id = d.targets().stream().mapToInt(IscsiTarget::id).max().orElse(0) + 1;
+        List<Lun> luns = added(d, n.name(), List.of(), n.luns(), serials);
         IscsiTarget target = new IscsiTarget(
                 n.name(),
                 n.iqn().orElseGet(() -> IscsiTarget.iqn(d.name(), n.name())),
-                id,
-                added(d, n.name(), List.of(), n.luns(), serials),
+                unusedId(luns.get(0).serial(), Stream.concat(Stream.of(d), known.stream())),
+                luns,
                 n.initiators(),
                 n.clients(),
                 n.chap().map(Requests.Chap::user));
         free(d, target);
         return admitting(d, target);
+    }
+
+    /**
+     * tgt derives a LUN's short NAA identifier from the target ID and the LUN number, and has no setting for it. So the ID
+     * differs from those of all known groups, and is scattered to make a match with another cluster unlikely.
+     */
+    private static int unusedId(String serial, Stream<GroupDefinition> groups) {
+        Set<Integer> used = groups.flatMap(group -> group.targets().stream())
+                .map(IscsiTarget::id)
+                .collect(Collectors.toSet());
+        int start = Math.floorMod(serial.hashCode(), IDS);
+        return IntStream.range(0, IDS)
+                .map(step -> FIRST_ID + (start + step) % IDS)
+                .filter(id -> !used.contains(id))
+                .findFirst()
+                .orElseThrow(() -> new Invalid("number of targets", used.size(), "fewer than " + IDS));
     }
 
     static IscsiTarget admitting(GroupDefinition d, IscsiTarget target) {

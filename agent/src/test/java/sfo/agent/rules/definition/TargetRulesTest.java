@@ -38,12 +38,12 @@ class TargetRulesTest {
 
     @Test
     void aNewTargetGetsAnIdOfItsOwnAndItsDisksNumbersFilesAndSerials() {
-        IscsiTarget made = TargetRules.made(GROUP, wanted("db", Optional.empty(), DISK, DISK), serials);
+        IscsiTarget made = TargetRules.made(GROUP, wanted("db", Optional.empty(), DISK, DISK), serials, List.of());
         assertThat(made)
                 .isEqualTo(new IscsiTarget(
                         "db",
                         "iqn.2024-07.internal.simple-failover:files:db",
-                        5,
+                        made.id(),
                         List.of(
                                 new Lun(1, "tank", "luns/db-1", 64L << 20, "serial01"),
                                 new Lun(2, "tank", "luns/db-2", 64L << 20, "serial02")),
@@ -57,18 +57,22 @@ class TargetRulesTest {
 
     @Test
     void whatIsWrongIsNamedWithWhatWasExpected() {
-        refused(() -> TargetRules.made(GROUP, wanted("vm", Optional.empty(), DISK), serials), "\"vm\"", "already use");
+        refused(
+                () -> TargetRules.made(GROUP, wanted("vm", Optional.empty(), DISK), serials, List.of()),
+                "\"vm\"",
+                "already use");
         String taken = Sample.target("vm", 4).iqn();
         refused(
-                () -> TargetRules.made(GROUP, wanted("x", Optional.of(taken), DISK), serials),
+                () -> TargetRules.made(GROUP, wanted("x", Optional.of(taken), DISK), serials, List.of()),
                 taken,
                 "target vm ",
                 "--iqn");
         refused(
-                () -> TargetRules.made(GROUP, wanted("x", Optional.empty(), new NewLun("pool", 64L << 20)), serials),
+                () -> TargetRules.made(
+                        GROUP, wanted("x", Optional.empty(), new NewLun("pool", 64L << 20)), serials, List.of()),
                 "\"pool\"",
                 "one of tank");
-        refused(() -> TargetRules.made(GROUP, wanted("x", Optional.empty()), serials), "size");
+        refused(() -> TargetRules.made(GROUP, wanted("x", Optional.empty()), serials, List.of()), "size");
         refused(() -> TargetRules.without(GROUP, "x"), "\"x\"", "one of vm");
         refused(() -> TargetRules.without(Sample.group(), "x"), "\"x\"", "sfo target create");
         refused(() -> TargetRules.changed(GROUP, change("vm", List.of(), 2), serials), "LUN \"2\"", "one of 1");
@@ -125,8 +129,9 @@ class TargetRulesTest {
                 List.of(),
                 List.of(),
                 Optional.of(new Requests.Chap("vm-1", "/root/db")));
-        refused(() -> TargetRules.made(then, taken, serials), "\"vm-1\"", "target vm ");
-        assertThat(TargetRules.made(GROUP, taken, serials).chapUser()).contains("vm-1");
+        refused(() -> TargetRules.made(then, taken, serials, List.of()), "\"vm-1\"", "target vm ");
+        assertThat(TargetRules.made(GROUP, taken, serials, List.of()).chapUser())
+                .contains("vm-1");
     }
 
     private static Requests.TargetChange chap(Optional<String> user) {
@@ -142,11 +147,20 @@ class TargetRulesTest {
 
     @Test
     void whatWasMadeOfAGroupThatHasChangedSinceIsRefused() {
-        IscsiTarget made = TargetRules.made(GROUP, wanted("db", Optional.empty(), DISK), serials);
-        GroupDefinition meanwhile =
-                TargetRules.with(GROUP, TargetRules.made(GROUP, wanted("other", Optional.empty(), DISK), serials));
+        IscsiTarget made = TargetRules.made(GROUP, wanted("db", Optional.empty(), DISK), serials, List.of());
+        GroupDefinition meanwhile = TargetRules.with(GROUP, Sample.target("other", made.id()));
         refused(() -> TargetRules.with(meanwhile, made), "concurrent change", "again");
         refused(() -> TargetRules.with(Sample.group(), Sample.target("vm", 4), made), "concurrent change", "again");
+    }
+
+    @Test
+    void aNewTargetDoesNotGetTheIdOfATargetInAnotherGroup() {
+        Requests.NewTarget wanted = wanted("db", Optional.empty(), DISK);
+        int first = TargetRules.made(GROUP, wanted, serials(), List.of()).id();
+        GroupDefinition other = Sample.group().withTargets(List.of(Sample.target("x", first)));
+        assertThat(first).isGreaterThanOrEqualTo(1000);
+        assertThat(TargetRules.made(GROUP, wanted, serials(), List.of(other)).id())
+                .isEqualTo(first + 1);
     }
 
     private static void refused(Runnable change, String... said) {
