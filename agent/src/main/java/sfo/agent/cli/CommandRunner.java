@@ -84,6 +84,7 @@ public final class CommandRunner {
                 RecoveryCommands.Resolve.class,
                 StatusCommands.History.class,
                 ShareCommands.class,
+                UserCommands.class,
                 DomainCommands.class,
                 TargetCommands.class,
                 AutoCommands.class,

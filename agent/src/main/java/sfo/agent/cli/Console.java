@@ -33,6 +33,11 @@ public interface Console {
     /** The answer without its line feed; empty if the input has ended. */
     Optional<String> ask(String question);
 
+    /** The same, without showing what is typed. */
+    default Optional<String> askSecret(String question) {
+        return ask(question);
+    }
+
     /** What the operator is told on leaving before the end. */
     void onDetach(String text);
 

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -19,6 +20,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.share.importer.ShareImporter;
 import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Import;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.GroupDefinition;
@@ -69,6 +71,16 @@ final class ShareImport extends Subcommand {
     @Option(names = "--dry-run", description = "Show what would be imported, without making changes.")
     boolean dryRun;
 
+    @Option(
+            names = "--create-directories",
+            description = "Create the directories that are missing, empty and owned by root.")
+    boolean createDirectories;
+
+    @Option(
+            names = "--strict",
+            description = "Import nothing, and exit with code 3, unless every share can be imported.")
+    boolean strict;
+
     @Override
     Answer run() {
         GroupDefinition definition = known(Names.name("group", group));
@@ -81,9 +93,16 @@ final class ShareImport extends Subcommand {
         } catch (HostException e) {
             return Answer.refused("nothing was imported: " + e.getMessage(), List.of());
         }
-        Import.View view = ImportRules.decided(definition, places, items, this::isThere);
+        Import.View view = ImportRules.decided(definition, places, items, this::exists, createDirectories);
         if (view.shares().isEmpty()) {
-            return Answer.refused("nothing was imported: no importable shares were found", List.of())
+            String why = view.found() == 0 ? "the files contain no shares" : count(view) + " can be imported";
+            return Answer.refused("Nothing was imported: " + why + ".", List.of())
+                    .with(view);
+        }
+        if (strict && view.imported() < view.found()) {
+            return Answer.refused(
+                            "Nothing was imported: only " + count(view) + " can be imported, and --strict was given.",
+                            List.of())
                     .with(view);
         }
         if (dryRun) {
@@ -96,14 +115,23 @@ final class ShareImport extends Subcommand {
             return Session.unchanged();
         }
         Requests.NewShares shares = new Requests.NewShares(
-                group, view.shares().stream().map(Import.Taken::share).toList());
+                group, view.shares().stream().map(Import.Taken::share).toList(), createDirectories);
         Answer answer = session().await(operations().shares().createShares(shares, operator()));
-        // who was asked has seen it
+        if (answer.exit() == ExitCode.DONE && view.imported() < view.found()) {
+            answer = new Answer(
+                    answer.exit(),
+                    answer.text() + " (" + count(view) + " in the files)",
+                    answer.reasons(),
+                    answer.body());
+        }
+        // The preview was already shown with the prompt.
         return yes || json ? answer.with(view) : answer;
     }
 
     private static String count(Import.View view) {
-        return view.shares().size() == 1 ? "1 share" : view.shares().size() + " shares";
+        return (view.imported() < view.found() ? view.imported() + " of " : "")
+                + view.found()
+                + (view.found() == 1 ? " share" : " shares");
     }
 
     /** Those that were named, and where the volumes are mounted. */
@@ -124,8 +152,8 @@ final class ShareImport extends Subcommand {
         return places;
     }
 
-    /** Where the volume is not mounted, nobody can know. */
-    private boolean isThere(Requests.NewShare share) {
+    /** Assumed where the volume is not mounted. */
+    private boolean exists(Requests.NewShare share) {
         Path mounted = operations().volumes().mountPoint(group, share.volume());
         return !Files.isDirectory(mounted) || Files.isDirectory(mounted.resolve(share.path()));
     }
@@ -157,6 +185,19 @@ final class ShareImport extends Subcommand {
         warned.forEach((warning, shares) -> warnings.row("warning:", String.join(", ", shares) + ": " + warning));
         return taken.text(width)
                 + (warned.isEmpty() ? "" : "\n" + warnings.text(width))
-                + (rest.isEmpty() ? "" : title + rest);
+                + (rest.isEmpty() ? "" : title + rest)
+                + missing(view.missingDirectories());
+    }
+
+    private String missing(List<String> directories) {
+        if (directories.isEmpty()) {
+            return "";
+        }
+        String list =
+                directories.stream().map(directory -> "  " + directory + "\n").collect(Collectors.joining());
+        return createDirectories
+                ? "\nDirectories to create:\n" + list
+                : "\nMissing directories:\n" + list
+                        + "Copy the data there, correct --root, or add --create-directories.\n";
     }
 }

@@ -67,7 +67,12 @@ final class ConnectedConsole implements Console {
 
     @Override
     public Optional<String> ask(String question) {
-        return connection.ask(question);
+        return connection.ask(new Frame().with(Frame.ASK, question));
+    }
+
+    @Override
+    public Optional<String> askSecret(String question) {
+        return connection.ask(new Frame().with(Frame.ASK, question).with(Frame.SECRET, true));
     }
 
     @Override

@@ -325,11 +325,11 @@ final class Connection {
     }
 
     /** Waits on the command's thread; empty if the operator's input has ended. */
-    Optional<String> ask(String question) {
+    Optional<String> ask(Frame question) {
         synchronized (this) {
             asking = true;
         }
-        put(new Frame().with(Frame.ASK, question));
+        put(question);
         long until = System.nanoTime() + limits.answer().toNanos();
         synchronized (this) {
             waitWhile(() -> answer == null && isUsed() && System.nanoTime() - until < 0);

@@ -27,6 +27,7 @@ import java.util.stream.Collectors;
 import sfo.agent.failover.Retry;
 import sfo.agent.rules.backup.BackupRules;
 import sfo.agent.rules.backup.BackupRules.Holding;
+import sfo.agent.rules.definition.UserRules;
 import sfo.agent.rules.group.GatedAddresses;
 import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.group.GroupViews;
@@ -102,6 +103,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     private final ActorRef<Object> self;
     private final ActorRef<Mirrors.Command> mirrors;
     private final ActorRef<Services.Command> services;
+    private final ActorRef<UserKeeper.Command> users;
     private final Map<String, ActorRef<GroupMember.Command>> members = new HashMap<>();
     private final Map<String, CompletableFuture<Optional<String>>> replicas = new HashMap<>();
     private final Map<String, CompletableFuture<SurveyView>> surveys = new HashMap<>();
@@ -135,6 +137,10 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                                         this::peersSums),
                                 Clock.systemUTC()),
                         "services");
+        this.users = around.host()
+                .userAccounts()
+                .map(unix -> context.spawn(UserKeeper.create(around, unix), "users"))
+                .orElseGet(() -> context.getSystem().ignoreRef());
     }
 
     @Override
@@ -185,7 +191,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                 .onCommand(Survey.class, this::survey)
                 .onCommand(ToServices.class, (known, c) -> Effect().none().thenRun(s -> services.tell(c.command())))
                 .onCommand(Holding.class, (known, c) -> Effect().none().thenRun(s -> holding(s, c)))
-                .onCommand(Changed.class, (known, c) -> Effect().none().thenRun(s -> updateGate(s, c)))
+                .onCommand(Changed.class, (known, c) -> Effect().none().thenRun(s -> updateHost(s, c)))
                 .onCommand(Accounts.class, (known, c) -> Effect().none().thenRun(s -> accountsFound(s, c)))
                 .onCommand(
                         Names.class,
@@ -217,17 +223,23 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
             lookUpAccounts();
         }
         services.tell(new Services.Serving(c.group(), c.definition()));
-        // A standby holds nothing, but needs the group's addresses for its gate.
+        // A standby holds nothing, but needs the group's addresses for its gate, and its users.
         CompletableFuture<GroupViews.Known> shown = new CompletableFuture<>();
         var unused = shown.thenAccept(view -> self.tell(new Changed(c.group(), view.state())));
         member(c.group()).tell(new GroupMember.Show(shown));
     }
 
-    private void updateGate(Known known, Changed changed) {
+    private void updateHost(Known known, Changed changed) {
         states.put(changed.group(), changed.state());
         GatedAddresses.of(around.self(), known.groups(), states)
                 .map(all -> all.stream().map(Cidr::address).collect(Collectors.toSet()))
                 .ifPresent(around.host()::gate);
+        users.tell(new UserKeeper.Keep(UserRules.kept(
+                around.self(),
+                states.values().stream()
+                        .filter(state -> !state.destroyed())
+                        .flatMap(state -> state.definition().stream())
+                        .toList())));
     }
 
     private void backUp(Known known) {

@@ -14,13 +14,16 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import sfo.agent.rules.readiness.AccountRules;
 import sfo.agent.rules.readiness.HostRules;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.UserAccounts;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Volume;
@@ -43,6 +46,7 @@ final class HostFindings {
                         this::certificates,
                         () -> around.host().probeNetwork(group, call),
                         () -> volumes(group, call),
+                        () -> users(group, call),
                         () -> served ? around.host().unusable(group, call) : List.of())
                 .map(probe -> around.runner()
                         .blocking(probe)
@@ -67,6 +71,14 @@ final class HostFindings {
             found.addAll(around.host().mirror().findings(group.name(), volume, call));
         }
         return found;
+    }
+
+    private List<Reason> users(GroupDefinition group, Call call) throws HostException {
+        Optional<UserAccounts> accounts = around.host().userAccounts();
+        return accounts.isEmpty() || group.users().isEmpty() || !group.members().contains(around.self())
+                ? List.of()
+                : AccountRules.ofUsers(
+                        group.users(), around.self(), accounts.get().lookUp(group.users(), call));
     }
 
     private List<Reason> certificates() throws IOException, CertificateException {

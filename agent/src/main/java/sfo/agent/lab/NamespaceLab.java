@@ -186,6 +186,14 @@ public final class NamespaceLab implements WebLab {
         startAgent(appliance);
     }
 
+    /** Gives each appliance a copy of /etc at its next boot, so that the accounts that it creates are its own. */
+    public void separateEtc() throws IOException {
+        for (String appliance : all) {
+            Path copy = files(appliance).home().resolve("own-etc");
+            network.need(List.of("cp", "-a", "--one-file-system", "/etc", copy.toString()), "");
+        }
+    }
+
     /** Switches an appliance on, and leaves its agent to {@link #startAgent}. */
     public synchronized void boot(String appliance) throws IOException {
         AgentFiles files = files(appliance);
@@ -194,6 +202,10 @@ public final class NamespaceLab implements WebLab {
             throw new IllegalStateException("appliance " + appliance + " is already powered on");
         }
         List<String> binds = new ArrayList<>();
+        Path etc = files.home().resolve("own-etc");
+        if (Files.isDirectory(etc)) {
+            binds.add(etc + ":/etc");
+        }
         for (String own : OWN) {
             if (Files.isDirectory(Path.of(own)) && !programs.needs(Path.of(own))) {
                 binds.add(files.home().resolve("own" + own.replace('/', '-')) + ":" + own);

@@ -29,6 +29,8 @@ public interface Operations {
 
     ShareOperations shares();
 
+    UserOperations users();
+
     TargetOperations targets();
 
     ServiceOperations services();

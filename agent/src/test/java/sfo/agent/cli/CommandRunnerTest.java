@@ -771,6 +771,10 @@ class CommandRunnerTest {
             Map.entry("target set", "g1 vm --remove 1"),
             Map.entry("target destroy", "g1 vm"),
             Map.entry("domain join", "g1 corp.test --dns 10.77.0.2 --password /root/admin"),
+            Map.entry("user add", "g1 carol --no-password"),
+            Map.entry("user set", "g1 alice --group staff"),
+            Map.entry("user list", "g1"),
+            Map.entry("user remove", "g1 alice"),
             Map.entry("domain leave", "g1"),
             Map.entry("auto list", "g1"),
             Map.entry("auto show", "g1 nightly"),
@@ -820,6 +824,7 @@ class CommandRunnerTest {
             "share destroy",
             "target set",
             "target destroy",
+            "user remove",
             "domain leave",
             "plugin install",
             "plugin remove",
@@ -834,6 +839,7 @@ class CommandRunnerTest {
             "",
             "group",
             "share",
+            "user",
             "domain",
             "target",
             "auto",
@@ -847,9 +853,19 @@ class CommandRunnerTest {
             "token");
 
     static Stream<String> everyVerbThatEnds() {
-        // watch has no end; support-bundle writes a file and has its own test; the others need no agent
-        Set<String> apart =
-                Set.of("watch", "agent", "agent keys", "init", "join", "demo", "help", "version", "support-bundle");
+        // watch has no end; support-bundle and user passwd need files and have their own tests; the others need no
+        // agent
+        Set<String> apart = Set.of(
+                "watch",
+                "agent",
+                "agent keys",
+                "init",
+                "join",
+                "demo",
+                "help",
+                "version",
+                "support-bundle",
+                "user passwd");
         return everyVerb().filter(verb -> !LEAD_TO_OTHERS.contains(verb) && !apart.contains(verb));
     }
 

@@ -31,6 +31,8 @@ import sfo.agent.operations.ServiceOperations;
 import sfo.agent.operations.ShareOperations;
 import sfo.agent.operations.TargetOperations;
 import sfo.agent.operations.TokenOperations;
+import sfo.agent.operations.UserOperations;
+import sfo.agent.operations.UserOperations.UserView;
 import sfo.agent.operations.VolumeOperations;
 import sfo.config.load.Settings;
 import sfo.protocol.control.Answer;
@@ -44,6 +46,7 @@ import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.GroupUser;
 import sfo.protocol.model.Inventory;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.KernelServer;
@@ -66,6 +69,7 @@ public final class FakeOperations
                 MoveOperations,
                 VolumeOperations,
                 ShareOperations,
+                UserOperations,
                 TargetOperations,
                 ServiceOperations,
                 BackupOperations {
@@ -546,6 +550,43 @@ public final class FakeOperations
     @Override
     public ShareOperations shares() {
         return this;
+    }
+
+    @Override
+    public UserOperations users() {
+        return this;
+    }
+
+    @Override
+    public CompletionStage<Answer> users(String group) {
+        GroupUser alice =
+                new GroupUser("alice", 70_000, "alice", Map.of("alice", 70_000L, "staff", 70_001L), List.of());
+        return CompletableFuture.completedFuture(Answer.done(
+                "",
+                List.of(
+                        new UserView("alice", Optional.of(alice), Optional.of(true)),
+                        new UserView("bob", Optional.empty(), Optional.of(true)))));
+    }
+
+    @Override
+    public CompletionStage<Answer> addUser(Requests.NewUser user, Optional<String> password, Requests.Operator by) {
+        return act(List.of(user, password), by);
+    }
+
+    @Override
+    public CompletionStage<Answer> changeGroups(
+            String group, String user, Map<String, Optional<Long>> joined, List<String> left, Requests.Operator by) {
+        return act(user + " joins " + joined + " and leaves " + left, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> setPassword(String group, String user, String password, Requests.Operator by) {
+        return act(user + " has password <" + password + ">", by);
+    }
+
+    @Override
+    public CompletionStage<Answer> removeUser(String group, String user, Requests.Operator by) {
+        return act("remove user " + user, by);
     }
 
     @Override

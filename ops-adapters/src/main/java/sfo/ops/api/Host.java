@@ -91,6 +91,16 @@ public interface Host {
      */
     default void prepareShares(GroupDefinition group, List<Share> shares, boolean mounted) throws HostException {}
 
+    /** Creates the missing directories of valid shares whose volumes are mounted here. */
+    default void createShareDirectories(GroupDefinition group, List<Share> shares) throws HostException {
+        MissingDirectories.create(shares, volume -> mountPoint(group.name(), volume));
+    }
+
+    /** The Unix accounts and SMB passwords of groups' users. Empty if this host has none, as an embedded host. */
+    default Optional<UserAccounts> userAccounts() {
+        return Optional.empty();
+    }
+
     /**
      * Gets a machine account for a group that is served here.
      *

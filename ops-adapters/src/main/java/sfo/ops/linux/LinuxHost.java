@@ -24,6 +24,7 @@ import sfo.ops.api.Lack;
 import sfo.ops.api.LifeProbe;
 import sfo.ops.api.LunFiles;
 import sfo.ops.api.ServiceRuns;
+import sfo.ops.api.UserAccounts;
 import sfo.ops.autoservice.VolumeServices;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Systemd;
@@ -47,6 +48,7 @@ import sfo.ops.share.StartedAtBoot;
 import sfo.ops.share.nfs.KernelNfsAdapter;
 import sfo.ops.share.nfs.NfsServerAdapter;
 import sfo.ops.share.smb.DomainMember;
+import sfo.ops.share.smb.SmbPasswords;
 import sfo.ops.share.smb.SmbServerAdapter;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.StorageNetwork;
@@ -88,6 +90,7 @@ public final class LinuxHost implements Host, AutoCloseable {
     private final Adapter<Resource.NfsServer> kernelNfs;
     private final KernelIscsiAdapter kernelIscsi;
     private final DomainMember domains;
+    private final UserAccounts users;
     private final LunFiles lunFiles;
     private final VolumeServices services;
     private final FenceAgents fences;
@@ -125,6 +128,7 @@ public final class LinuxHost implements Host, AutoCloseable {
         kernelNfs = new KernelNfsAdapter(exec, servers);
         kernelIscsi = new KernelIscsiAdapter(new LioModules(exec));
         domains = new DomainMember(exec, servers);
+        users = new LinuxUsers(exec, new SmbPasswords(exec, servers));
         families.put(
                 "volume",
                 List.of(
@@ -312,6 +316,11 @@ public final class LinuxHost implements Host, AutoCloseable {
                 .collect(Collectors.toMap(
                         Volume::name,
                         volume -> mountPoint(group.name(), volume.name()).toString()));
+    }
+
+    @Override
+    public Optional<UserAccounts> userAccounts() {
+        return Optional.of(users);
     }
 
     @Override

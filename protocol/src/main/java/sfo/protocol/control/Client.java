@@ -208,7 +208,7 @@ public final class Client {
         }
         if (frame.has(Frame.ASK)) {
             print(err, frame.text(Frame.ASK, ""));
-            String answer = line();
+            String answer = frame.flag(Frame.SECRET) ? secret() : line();
             send(channel, answer == null ? new Frame().with(Frame.END, true) : new Frame().with(Frame.ANSWER, answer));
         }
     }
@@ -224,6 +224,16 @@ public final class Client {
             liveLines += block.charAt(i) == '\n' ? 1 : 0;
         }
         print(out, text.toString());
+    }
+
+    /** Java can switch off the echo only if both standard input and standard output are terminals. */
+    private @Nullable String secret() throws IOException {
+        java.io.Console console = System.getProperty("sfo.terminal", "").startsWith("in,out") ? System.console() : null;
+        if (console == null) {
+            return line();
+        }
+        char[] typed = console.readPassword();
+        return typed == null ? null : new String(typed);
     }
 
     private @Nullable String line() throws IOException {

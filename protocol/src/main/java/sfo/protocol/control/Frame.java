@@ -28,6 +28,9 @@ public final class Frame {
     public static final String OUT = "out";
     public static final String ERR = "err";
     public static final String ASK = "ask";
+    /** Beside {@link #ASK}: the answer must not be shown while it is typed. */
+    public static final String SECRET = "secret";
+
     public static final String LIVE = "live";
     /** The agent has the request: whatever it takes, it is at work. */
     public static final String TAKEN = "taken";

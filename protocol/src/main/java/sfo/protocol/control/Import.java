@@ -1,5 +1,7 @@
 package sfo.protocol.control;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import java.util.List;
@@ -50,7 +52,13 @@ public final class Import {
     }
 
     /** @param why with what to type, where that helps */
-    public record Skipped(String file, String what, String why) implements Item {}
+    public record Skipped(String file, String what, String why) implements Item {
+        /** False for a remark on a whole file or on its global settings. */
+        @JsonIgnore
+        public boolean isShare() {
+            return !what.equals(file) && !what.startsWith("[global]");
+        }
+    }
 
     /** @param path where it was, on the host that served it */
     public record Taken(
@@ -65,6 +73,33 @@ public final class Import {
         }
     }
 
-    /** What {@code sfo share import} would do, or did. */
-    public record View(String group, List<Taken> shares, List<Skipped> skipped) {}
+    /**
+     * What {@code sfo share import} would do, or did.
+     *
+     * @param found the number of shares in the files, including those that are refused
+     * @param missingDirectories the directories that do not exist before the import, each as {@code VOLUME:DIRECTORY}
+     */
+    public record View(
+            String group,
+            List<Taken> shares,
+            List<Skipped> skipped,
+            int found,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) List<String> missingDirectories) {
+        /** A view without missing directories. */
+        public View(String group, List<Taken> shares, List<Skipped> skipped) {
+            this(
+                    group,
+                    shares,
+                    skipped,
+                    shares.size()
+                            + (int) skipped.stream().filter(Skipped::isShare).count(),
+                    List.of());
+        }
+
+        /** The number of shares that are imported. */
+        @JsonProperty(access = JsonProperty.Access.READ_ONLY)
+        public int imported() {
+            return shares.size();
+        }
+    }
 }

@@ -1,5 +1,6 @@
 package sfo.protocol.control;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
@@ -153,8 +154,27 @@ public final class Requests {
         }
     }
 
-    /** Shares to add in one change: all of them or, if one can't be served, none. */
-    public record NewShares(String group, List<NewShare> shares) {}
+    /**
+     * Shares to add in one change: all of them or, if one can't be served, none.
+     *
+     * @param createDirectories whether to create the directories that are missing
+     */
+    public record NewShares(
+            String group,
+            List<NewShare> shares,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean createDirectories) {
+        public NewShares(String group, List<NewShare> shares) {
+            this(group, shares, false);
+        }
+    }
+
+    /**
+     * A user to add to a group.
+     *
+     * @param uid empty to use the ID of an existing account of that name, or else a new one
+     * @param groups supplementary Unix groups by name, each with its ID if one was specified
+     */
+    public record NewUser(String group, String name, Optional<Long> uid, Map<String, Optional<Long>> groups) {}
 
     /** What is empty stays as it is. */
     public record ShareChange(

@@ -21,7 +21,11 @@ public enum Feature {
     /** The agent imports a pool that was created on a block device from the built-in mirror. */
     EXISTING_DATA,
     /** The agent accepts a new address, gateway or NIC for a failover interface. */
-    INTERFACE_CHANGES;
+    INTERFACE_CHANGES,
+    /** The agent accepts the share names, paths and options for which {@link ShareOptions#beyondFirstRelease} is present. */
+    EXTENDED_SHARES,
+    /** The agent stores a group's users and creates their Unix accounts. */
+    GROUP_USERS;
 
     /** The names of all features of this build. */
     public static List<String> supported() {

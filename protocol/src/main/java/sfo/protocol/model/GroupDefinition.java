@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
  * What a group is and what travels with it. Only the holder changes it.
@@ -24,6 +25,8 @@ import java.util.TreeSet;
  *     appliance, because clients know files again by what one server calls them
  * @param domain of which its SMB server is a member
  * @param maintenance the members that are in maintenance, sorted; no move or undo goes to them
+ * @param users the users that the group manages, sorted by name
+ * @param retiredExportId the highest ID of an NFS export that was removed; 0 if there is none
  */
 public record GroupDefinition(
         String name,
@@ -55,11 +58,16 @@ public record GroupDefinition(
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Domain> domain,
 
         @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
-        List<String> maintenance) {
+        List<String> maintenance,
+
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
+        List<GroupUser> users,
+
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) int retiredExportId) {
     /** More changes than anybody makes under one claim. */
     private static final long CHANGES = 1_000_000;
 
-    /** With no member in maintenance. */
+    /** With no member in maintenance, no users and no removed exports. */
     public GroupDefinition(
             String name,
             long version,
@@ -92,7 +100,9 @@ public record GroupDefinition(
                 patterns,
                 byKernel,
                 domain,
-                List.of());
+                List.of(),
+                List.of(),
+                0);
     }
 
     /** Without witnesses, targets, services, patterns, servers of the kernel and a domain. */
@@ -214,19 +224,22 @@ public record GroupDefinition(
                 domain);
     }
 
+    /** The IDs of the NFS exports that {@code changed} omits are retired. */
     public GroupDefinition withShares(List<Share> changed) {
-        return with(
-                version + 1,
-                terms(),
-                former,
-                interfaces,
-                volumes,
-                changed,
-                targets,
-                services,
-                patterns,
-                byKernel,
-                domain);
+        Set<Integer> kept = changed.stream().map(Share::id).collect(Collectors.toSet());
+        int retired = shares.stream()
+                .filter(share -> share.protocol() == Share.Protocol.NFS && !kept.contains(share.id()))
+                .mapToInt(Share::id)
+                .reduce(retiredExportId, Math::max);
+        return next(changed, maintenance, users, retired);
+    }
+
+    /**
+     * The highest ID that a share has or an NFS export ever had. File handles contain the export's ID, so the clients of a
+     * removed export could use a new export with the same ID.
+     */
+    public int lastShareId() {
+        return shares.stream().mapToInt(Share::id).reduce(retiredExportId, Math::max);
     }
 
     public GroupDefinition withTargets(List<IscsiTarget> changed) {
@@ -332,7 +345,9 @@ public record GroupDefinition(
                 itsPatterns,
                 itsByKernel,
                 itsDomain,
-                maintenance.stream().filter(terms.members()::contains).toList());
+                maintenance.stream().filter(terms.members()::contains).toList(),
+                users,
+                retiredExportId);
     }
 
     /** The next version, in which {@code member} is in maintenance or is not. */
@@ -341,6 +356,15 @@ public record GroupDefinition(
                 .filter(m -> m.equals(member) ? on : maintenance.contains(m))
                 .sorted()
                 .toList();
+        return next(shares, changed, users, retiredExportId);
+    }
+
+    public GroupDefinition withUsers(List<GroupUser> changed) {
+        return next(shares, maintenance, changed, retiredExportId);
+    }
+
+    private GroupDefinition next(
+            List<Share> itsShares, List<String> itsMaintenance, List<GroupUser> itsUsers, int retired) {
         return new GroupDefinition(
                 name,
                 version + 1,
@@ -348,7 +372,7 @@ public record GroupDefinition(
                 members,
                 interfaces,
                 volumes,
-                shares,
+                itsShares,
                 lease,
                 witnesses,
                 former,
@@ -357,7 +381,9 @@ public record GroupDefinition(
                 patterns,
                 byKernel,
                 domain,
-                changed);
+                itsMaintenance,
+                itsUsers,
+                retired);
     }
 
     public Optional<AutoService> service(String serviceName) {

@@ -254,12 +254,12 @@ public enum ReasonCode {
             Weight.WARNS),
     ACCOUNT_DIFFERS(
             Area.HOST,
-            "A user or group named by a share has different IDs on the members",
+            "A user of the group, or a user or group named by a share, has different IDs on the members",
             "Run the `usermod` or `groupmod` command shown",
             Weight.WARNS),
     ACCOUNT_MISSING(
             Area.HOST,
-            "A user or group named by a share is missing. Blocks for `force user` and `force group`",
+            "A user of the group, or a user or group named by a share, is missing. Blocks for `force user` and `force group`",
             "Run the `useradd` or `groupadd` command shown",
             Weight.BLOCKS,
             Weight.WARNS),

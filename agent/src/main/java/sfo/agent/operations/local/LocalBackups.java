@@ -92,7 +92,7 @@ final class LocalBackups implements BackupOperations {
         return shares.validated(
                         backup.name(),
                         d -> RestoreRules.rolledBack(d, backup),
-                        false,
+                        LocalShares.Directories.IGNORED,
                         "The shares, targets and services of group " + backup.name() + " are restored",
                         by)
                 .thenCompose(answer -> health.withOffline(backup.name(), answer));

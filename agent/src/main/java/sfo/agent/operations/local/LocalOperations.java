@@ -20,6 +20,7 @@ import sfo.agent.operations.ServiceOperations;
 import sfo.agent.operations.ShareOperations;
 import sfo.agent.operations.TargetOperations;
 import sfo.agent.operations.TokenOperations;
+import sfo.agent.operations.UserOperations;
 import sfo.agent.operations.VolumeOperations;
 import sfo.agent.runtime.AgentContext;
 import sfo.config.load.Settings;
@@ -37,6 +38,7 @@ public record LocalOperations(
         TokenOperations tokens,
         CertificateOperations certificates,
         ShareOperations shares,
+        UserOperations users,
         TargetOperations targets,
         ServiceOperations services,
         BackupOperations backups,
@@ -70,6 +72,7 @@ public record LocalOperations(
                         new Renewals(agent.settings(), agent.helloClient()),
                         join),
                 shares,
+                new LocalUsers(part, access),
                 new LocalTargets(part, access),
                 services,
                 backups,

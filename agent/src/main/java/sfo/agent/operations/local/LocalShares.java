@@ -30,6 +30,13 @@ import sfo.protocol.model.Share;
 final class LocalShares implements ShareOperations {
     private static final Duration JOIN = Duration.ofSeconds(60);
 
+    /** What a change does about the directories of the shares that it adds or alters. */
+    enum Directories {
+        IGNORED,
+        REQUIRED,
+        CREATED
+    }
+
     private final GroupsPart part;
     private final GroupAccess access;
 
@@ -44,7 +51,12 @@ final class LocalShares implements ShareOperations {
         String done = asked.shares().size() == 1
                 ? first.protocol() + " share " + first.name() + " was created"
                 : asked.shares().size() + " shares were created";
-        return validated(asked.group(), d -> DefinitionRules.withShares(d, asked.shares()), true, done, by);
+        return validated(
+                asked.group(),
+                d -> DefinitionRules.withShares(d, asked.shares()),
+                asked.createDirectories() ? Directories.CREATED : Directories.REQUIRED,
+                done,
+                by);
     }
 
     @Override
@@ -52,14 +64,14 @@ final class LocalShares implements ShareOperations {
         return validated(
                 c.group(),
                 d -> DefinitionRules.withChanged(d, c),
-                false,
+                Directories.IGNORED,
                 c.protocol() + " share " + c.name() + " was changed",
                 by);
     }
 
     /** Makes a change after validating the shares that it adds or alters, and warns about files that they expose. */
     CompletionStage<Answer> validated(
-            String group, UnaryOperator<GroupDefinition> change, boolean needsDirectories, String done, Operator by) {
+            String group, UnaryOperator<GroupDefinition> change, Directories directories, String done, Operator by) {
         return access.ifKnown(group, known -> {
             Optional<String> running = known.state().openOperation();
             if (running.isPresent()) {
@@ -72,12 +84,16 @@ final class LocalShares implements ShareOperations {
             List<Share> changed = after.shares().stream()
                     .filter(share -> !unchanged.contains(share))
                     .toList();
-            boolean mounted = needsDirectories && access.notNow(group, known).isEmpty();
+            boolean mounted = directories != Directories.IGNORED
+                    && access.notNow(group, known).isEmpty();
             return access.prerequisites.guard(
                     before,
                     after,
                     () -> part.runner()
                             .blocking(() -> {
+                                if (mounted && directories == Directories.CREATED) {
+                                    part.host().createShareDirectories(after, changed);
+                                }
                                 part.host().prepareShares(after, changed, mounted);
                                 return after;
                             })

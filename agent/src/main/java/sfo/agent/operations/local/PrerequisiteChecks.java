@@ -2,6 +2,7 @@ package sfo.agent.operations.local;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -33,13 +34,22 @@ final class PrerequisiteChecks {
 
     /** Leaves out failed members, so that commands do not wait for them during an outage. */
     private CompletionStage<List<Views.SurveyView>> surveyReachable(List<String> appliances) {
-        return access.members().thenCompose(members -> {
+        return reachable(appliances).thenCompose(access::survey);
+    }
+
+    /** The same, with each member's findings for {@code group}. */
+    CompletionStage<List<Views.SurveyView>> surveyReachable(GroupDefinition group) {
+        return reachable(group.members()).thenCompose(members -> access.survey(members, false, Optional.of(group)));
+    }
+
+    private CompletionStage<List<String>> reachable(List<String> appliances) {
+        return access.members().thenApply(members -> {
             List<String> reachable = new ArrayList<>(appliances);
             members.stream()
                     .filter(member -> !member.self()
                             && List.of("unreachable", "down", "absent").contains(member.state()))
                     .forEach(member -> reachable.remove(member.appliance()));
-            return access.survey(reachable);
+            return reachable;
         });
     }
 }

@@ -3,6 +3,7 @@ package sfo.agent.rules.definition;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -376,18 +377,21 @@ public final class DefinitionRules {
     }
 
     public static GroupDefinition withShares(GroupDefinition d, List<Requests.NewShare> added) {
-        int id = d.shares().stream().mapToInt(Share::id).max().orElse(0);
+        ShareLimits.needRoom(d, added.size());
+        int id = d.lastShareId();
         List<Share> shares = new ArrayList<>(d.shares());
+        Set<String> names = shares.stream().map(ImportRules::key).collect(Collectors.toCollection(HashSet::new));
         for (Requests.NewShare n : added) {
             if (d.volume(n.volume()).isEmpty()) {
                 throw noVolume(d, n.volume());
             }
-            if (find(shares, n.protocol(), n.name()) >= 0) {
+            Share share = n.as(++id);
+            if (!names.add(ImportRules.key(share))) {
                 throw new Invalid(n.protocol() + " share", n.name(), "a name that is not already in use");
             }
-            shares.add(n.as(++id));
+            shares.add(share);
         }
-        return d.withShares(List.copyOf(shares));
+        return ShareLimits.sendable(d.withShares(List.copyOf(shares)));
     }
 
     static Invalid noVolume(GroupDefinition d, String volume) {
@@ -418,7 +422,7 @@ public final class DefinitionRules {
                         c.clients().orElse(s.clients()),
                         s.id(),
                         options));
-        return d.withShares(List.copyOf(shares));
+        return ShareLimits.sendable(d.withShares(List.copyOf(shares)));
     }
 
     public static GroupDefinition withoutShare(GroupDefinition d, Share.Protocol protocol, String name) {
@@ -538,6 +542,13 @@ public final class DefinitionRules {
                     volume,
                     "a volume that does not store the group's machine account; first run: sfo domain leave "
                             + d.name());
+        }
+        if (!d.users().isEmpty() && d.volumes().get(0).name().equals(volume)) {
+            throw new Invalid(
+                    "volume",
+                    volume,
+                    "a volume that does not store the passwords of the group's users; first run: sfo user remove "
+                            + d.name() + " " + d.users().get(0).name());
         }
         List<String> shares = d.shares().stream()
                 .filter(s -> s.volume().equals(volume))

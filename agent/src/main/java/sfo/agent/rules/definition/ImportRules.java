@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -43,11 +44,21 @@ public final class ImportRules {
     private ImportRules() {}
 
     /**
-     * @param roots the deepest one that has a path says where it lies; of two alike the first
-     * @param isThere whether the folder of a share is on its volume
+     * @param roots the deepest root that contains a path maps it; of two equal roots, the first
+     * @param exists whether the directory of a share exists on its volume
+     * @param create whether missing directories will be created; otherwise their shares are refused
      */
     public static Import.View decided(
-            GroupDefinition d, List<Root> roots, List<Import.Item> items, Predicate<Requests.NewShare> isThere) {
+            GroupDefinition d,
+            List<Root> roots,
+            List<Import.Item> items,
+            Predicate<Requests.NewShare> exists,
+            boolean create) {
+        ShareLimits.needRoom(
+                d,
+                (int) items.stream().filter(Import.Found.class::isInstance).count()
+                        - d.shares().size());
+        Set<String> missing = new TreeSet<>();
         List<Import.Taken> taken = new ArrayList<>();
         List<Import.Skipped> skipped = new ArrayList<>();
         Set<String> names = d.shares().stream().map(ImportRules::key).collect(Collectors.toCollection(HashSet::new));
@@ -58,12 +69,14 @@ public final class ImportRules {
             } else if (item instanceof Import.Found found) {
                 try {
                     Requests.NewShare share = placed(found, roots);
-                    if (!isThere.test(share)) {
-                        throw new Invalid(
-                                "path",
-                                found.path(),
-                                "the share's files in directory " + share.path() + " of volume " + share.volume()
-                                        + "; copy them there first, or specify their location with --root");
+                    if (!exists.test(share)) {
+                        String directory = share.volume() + ":" + share.path();
+                        missing.add(directory);
+                        if (!create) {
+                            skipped.add(new Import.Skipped(
+                                    found.file(), label(found), "directory " + directory + " does not exist"));
+                            continue;
+                        }
                     }
                     if (!names.add(key(share.as(1)))) {
                         throw new Invalid(
@@ -71,15 +84,21 @@ public final class ImportRules {
                     }
                     taken.add(new Import.Taken(found.file(), found.path(), share, found.lost(), warnings.of(found)));
                 } catch (Invalid e) {
-                    String what = found.name().isEmpty() ? found.path() : found.name();
-                    skipped.add(new Import.Skipped(found.file(), what, String.valueOf(e.getMessage())));
+                    skipped.add(new Import.Skipped(found.file(), label(found), String.valueOf(e.getMessage())));
                 }
             }
         }
-        return new Import.View(d.name(), taken, skipped);
+        ShareLimits.needRoom(d, taken.size());
+        int found = taken.size()
+                + (int) skipped.stream().filter(Import.Skipped::isShare).count();
+        return new Import.View(d.name(), taken, skipped, found, List.copyOf(missing));
     }
 
-    private static String key(Share share) {
+    private static String label(Import.Found found) {
+        return found.name().isEmpty() ? found.path() : found.name();
+    }
+
+    static String key(Share share) {
         return share.protocol() + " " + share.name().toLowerCase(Locale.ROOT);
     }
 

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -37,24 +38,23 @@ public final class RestoreRules {
                 .ifPresent(volume -> {
                     throw DefinitionRules.noVolume(now, volume);
                 });
-        return now.withShares(renumbered(now.shares(), backup.shares()))
+        return now.withShares(renumbered(now, backup.shares()))
                 .withTargets(backup.targets().stream()
                         .map(target -> TargetRules.admitting(now, target))
                         .toList())
                 .withServices(backup.services());
     }
 
-    /** NFS handles contain the export id: a share that exists keeps its id, and no id passes to another share. */
-    private static List<Share> renumbered(List<Share> current, List<Share> restored) {
-        Map<String, Integer> ids = current.stream().collect(Collectors.toMap(RestoreRules::identity, Share::id));
-        int last = Stream.concat(current.stream(), restored.stream())
-                .mapToInt(Share::id)
-                .max()
-                .orElse(0);
+    /** NFS handles contain the export ID: a share that exists keeps its ID, and a restored export gets a new one. */
+    private static List<Share> renumbered(GroupDefinition now, List<Share> restored) {
+        Map<String, Integer> ids = now.shares().stream().collect(Collectors.toMap(RestoreRules::identity, Share::id));
+        Set<Integer> used = Set.copyOf(ids.values());
+        int last = restored.stream().mapToInt(Share::id).reduce(now.lastShareId(), Math::max);
         List<Share> shares = new ArrayList<>();
         for (Share s : restored) {
             Integer kept = ids.get(identity(s));
-            int id = kept != null ? kept : ids.containsValue(s.id()) ? ++last : s.id();
+            int id =
+                    kept != null ? kept : s.protocol() == Share.Protocol.NFS || used.contains(s.id()) ? ++last : s.id();
             shares.add(new Share(
                     s.name(),
                     s.protocol(),

@@ -11,9 +11,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.GroupUser;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.Share;
+import sfo.protocol.model.UnixAccounts;
 
 /**
  * Checks the Unix users and groups that shares refer to. Files store numeric IDs, so each account must have the same ID
@@ -22,6 +24,8 @@ import sfo.protocol.model.Share;
 public final class AccountRules {
     /** Of a config backup's files, the one with its appliance's accounts, each on a line with its number. */
     public static final String FILE = "accounts";
+
+    public static final String DIFFERS = "ACCOUNT-DIFFERS";
 
     private static final String FORCED = "force ";
     private static final Set<String> LISTS = Set.of("valid users", "invalid users", "read list", "write list");
@@ -84,6 +88,30 @@ public final class AccountRules {
         return accounts;
     }
 
+    /** What {@code self} lacks for the users that a group manages. */
+    public static List<Reason> ofUsers(List<GroupUser> users, String self, UnixAccounts here) {
+        List<Reason> reasons = new ArrayList<>();
+        for (GroupUser user : users) {
+            List<String> conflicts = here.conflicts(user);
+            if (!conflicts.isEmpty()) {
+                reasons.add(new Reason(
+                        DIFFERS,
+                        Weight.WARNS,
+                        "user " + user.name() + " conflicts with the accounts on " + self + ": "
+                                + String.join("; ", conflicts),
+                        "on " + self + ", change the conflicting account with usermod or groupmod"));
+            } else if (!here.has(user)) {
+                reasons.add(new Reason(
+                        "ACCOUNT-MISSING",
+                        Weight.WARNS,
+                        "the Unix account or group memberships of user " + user.name() + " are not yet set up on "
+                                + self,
+                        "the agent retries every minute; see its log on " + self));
+            }
+        }
+        return reasons;
+    }
+
     /** Nothing is refused for it: whoever knows the accounts may have died with the other appliance. */
     public static Reason unknown(String why) {
         return new Reason(
@@ -119,7 +147,7 @@ public final class AccountRules {
                         "on " + self + ", run: " + add + name));
             } else if (wanted != null && !wanted.equals(number)) {
                 reasons.add(new Reason(
-                        "ACCOUNT-DIFFERS",
+                        DIFFERS,
                         Weight.WARNS,
                         account + " (share " + String.join(", ", shares) + ") has ID " + number + " on " + self
                                 + " and " + wanted + " on " + from + ": file ownership would change after a failover",

@@ -95,11 +95,12 @@ public final class Prerequisites {
         GroupDefinition added = after.withVolumes(added(before.volumes(), after.volumes()))
                 .withShares(added(before.shares(), after.shares()))
                 .withTargets(added(before.targets(), after.targets()))
-                .withServices(added(before.services(), after.services()));
+                .withServices(added(before.services(), after.services()))
+                .withUsers(added(before.users(), after.users()));
         return surveys.stream()
                 .flatMap(survey -> Stream.concat(
                         missing(survey, p -> uses(added, p.name()), Weight.BLOCKS).stream(),
-                        unknownOption(added, survey, Weight.BLOCKS).stream()))
+                        olderRelease(added, survey, Weight.BLOCKS).stream()))
                 .toList();
     }
 
@@ -121,7 +122,7 @@ public final class Prerequisites {
 
     private static Optional<Reason> upgradeNeeded(GroupDefinition group, SurveyView survey, Weight weight) {
         if (survey.supports(Feature.PER_RESOURCE_PREREQUISITES)) {
-            return unknownOption(group, survey, weight);
+            return olderRelease(group, survey, weight);
         }
         return missing(survey, p -> firstReleaseRequires(group, p.name()) && !uses(group, p.name()), weight)
                 .map(unused -> new Reason(
@@ -130,21 +131,34 @@ public final class Prerequisites {
                         "the agent on " + survey.appliance()
                                 + " is an older release that requires tools this group does not use: " + unused.text(),
                         "upgrade the agent on " + survey.appliance() + ", or " + unused.mend()))
-                .or(() -> unknownOption(group, survey, weight));
+                .or(() -> olderRelease(group, survey, weight));
     }
 
-    private static Optional<Reason> unknownOption(GroupDefinition group, SurveyView survey, Weight weight) {
+    private static Optional<Reason> olderRelease(GroupDefinition group, SurveyView survey, Weight weight) {
+        return unsupported(group, survey)
+                .map(what -> new Reason(
+                        UPGRADE_NEEDED,
+                        weight,
+                        "the agent on " + survey.appliance() + " is an older release that rejects " + what,
+                        "upgrade the agent on " + survey.appliance()));
+    }
+
+    private static Optional<String> unsupported(GroupDefinition group, SurveyView survey) {
         return group.shares().stream()
                 .flatMap(share -> share.options().keySet().stream())
                 .filter(ShareOptions.ADDED_AFTER_FIRST_RELEASE::contains)
                 .findFirst()
                 .filter(option -> !survey.supports(Feature.RESTRICTING_SHARE_OPTIONS))
-                .map(option -> new Reason(
-                        UPGRADE_NEEDED,
-                        weight,
-                        "the agent on " + survey.appliance() + " is an older release that rejects the share option \""
-                                + option + "\"",
-                        "upgrade the agent on " + survey.appliance()));
+                .map(option -> "the share option \"" + option + "\"")
+                .or(() -> survey.supports(Feature.EXTENDED_SHARES)
+                        ? Optional.empty()
+                        : group.shares().stream()
+                                .flatMap(share -> ShareOptions.beyondFirstRelease(share).stream())
+                                .findFirst()
+                                .map(what -> "the share " + what))
+                .or(() -> group.users().isEmpty() || survey.supports(Feature.GROUP_USERS)
+                        ? Optional.empty()
+                        : Optional.of("the users of a group"));
     }
 
     private static boolean firstReleaseRequires(GroupDefinition group, String plugin) {

@@ -233,7 +233,7 @@ class DefinitionRulesTest {
         GroupDefinition none = DefinitionRules.withoutShare(
                 DefinitionRules.withoutShare(GROUP, Protocol.SMB, "docs"), Protocol.NFS, "home");
         assertThat(none.version()).isEqualTo(GROUP.version() + 2);
-        assertThat(with(none, asked).shares()).extracting(Share::id).containsExactly(1);
+        assertThat(with(none, asked).shares()).extracting(Share::id).containsExactly(3);
         refused(() -> DefinitionRules.withoutShare(none, Protocol.SMB, "docs"), "one of \"\"");
     }
 

@@ -15,6 +15,7 @@ import sfo.agent.rules.Sample;
 import sfo.agent.rules.definition.ImportRules.Root;
 import sfo.protocol.control.Import;
 import sfo.protocol.control.Requests;
+import sfo.protocol.json.Json;
 import sfo.protocol.model.Domain;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
@@ -61,7 +62,7 @@ class ImportRulesTest {
             SMB | DOCS       | /srv/x     | no other SMB share
             SMB | My Docs    | /srv/x     | 1 to 80 letters
             NFS |            | /srv/home  | no other NFS share
-            SMB | x          | /srv/gone  | directory gone of volume tank
+            SMB | x          | /srv/gone  | directory tank:gone does not exist
             """)
     void whatCanNotBeTakenSaysWhy(Protocol protocol, String name, String path, String why) {
         Import.View view = decided(found(protocol, name == null ? "" : name, path));
@@ -114,13 +115,46 @@ class ImportRulesTest {
         GroupDefinition joined =
                 GROUP.withDomain(Optional.of(new Domain("CORP.EXAMPLE.COM", "CORP", List.of("10.0.0.2"))));
         Import.View view =
-                ImportRules.decided(joined, ROOTS, List.of(found(Protocol.SMB, "a", "/srv/a")), share -> true);
+                ImportRules.decided(joined, ROOTS, List.of(found(Protocol.SMB, "a", "/srv/a")), share -> true, false);
         assertThat(view.shares().get(0).warnings()).singleElement().asString().contains("Every user of domain");
+    }
+
+    @Test
+    void missingDirectoriesAreListedAndTheirSharesCounted() {
+        List<Import.Item> items = List.of(
+                found(Protocol.SMB, "a", "/srv/a"),
+                found(Protocol.SMB, "b", "/srv/gone"),
+                found(Protocol.NFS, "", "/srv/gone"),
+                new Import.Skipped("f", "f", "a remark on the file"));
+        Import.View refused = decided(items.toArray(Import.Item[]::new));
+        assertThat(refused.missingDirectories()).containsExactly("tank:gone");
+        assertThat(Json.text(refused)).contains("\"found\":3", "\"imported\":1");
+        assertThat(Json.read(Json.text(refused), Import.View.class)).isEqualTo(refused);
+
+        Import.View created = ImportRules.decided(GROUP, ROOTS, items, share -> false, true);
+        assertThat(created.missingDirectories()).containsExactly("tank:a", "tank:gone");
+        assertThat(created.imported()).isEqualTo(3);
+    }
+
+    @Test
+    void tooManySharesAreRefusedBeforeAnyDirectoryIsExamined() {
+        List<Import.Item> items = IntStream.range(0, 10_000)
+                .<Import.Item>mapToObj(i -> found(Protocol.SMB, "s" + i, "/srv/" + i))
+                .toList();
+        assertThatThrownBy(() -> ImportRules.decided(
+                        GROUP,
+                        ROOTS,
+                        items,
+                        share -> {
+                            throw new AssertionError(share);
+                        },
+                        false))
+                .hasMessageContaining("at most " + ShareLimits.MAX_SHARES);
     }
 
     private static Import.View decided(Import.Item... items) {
         return ImportRules.decided(
-                GROUP, ROOTS, List.of(items), share -> !share.path().equals("gone"));
+                GROUP, ROOTS, List.of(items), share -> !share.path().equals("gone"), false);
     }
 
     private static Import.Found found(Protocol protocol, String name, String path) {

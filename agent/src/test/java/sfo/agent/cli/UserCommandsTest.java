@@ -1,0 +1,68 @@
+package sfo.agent.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import sfo.protocol.control.Requests;
+
+class UserCommandsTest {
+    private final FakeOperations agent = new FakeOperations();
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void addPromptsTwiceAndPassesIdsOn() {
+        FakeConsole person = FakeConsole.person("s3cret", "s3cret");
+        assertThat(person.types(agent, "user add g1 carol --uid 1001 --group staff,web:2000"))
+                .isZero();
+        Map<String, Optional<Long>> groups = Map.of("staff", Optional.empty(), "web", Optional.of(2000L));
+        assertThat(agent.asked)
+                .containsExactly(List.of(
+                        new Requests.NewUser("g1", "carol", Optional.of(1001L), groups), Optional.of("s3cret")));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"two wörds ", "two wörds \n", "two wörds \r\n", "\uFEFFtwo wörds \r\n\r\n"})
+    void aPasswordFileIsReadHoweverItWasSaved(String text) throws IOException {
+        Path file = Files.writeString(directory.resolve("password"), text);
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
+        assertThat(FakeConsole.script().types(agent, "user passwd g1 alice --json --password " + file))
+                .isZero();
+        assertThat(agent.asked).containsExactly("alice has password <two wörds >");
+    }
+
+    @Test
+    void invalidPasswordsChangeNothingAndAreNotRepeated() {
+        FakeConsole mistyped = FakeConsole.person("one", "two");
+        FakeConsole script = FakeConsole.script();
+        assertThat(mistyped.types(agent, "user passwd g1 alice")).isEqualTo(2);
+        assertThat(FakeConsole.person("").types(agent, "user passwd g1 alice --password -"))
+                .isEqualTo(2);
+        assertThat(script.types(agent, "user passwd g1 alice")).isEqualTo(2);
+        assertThat(script.types(agent, "user passwd g1 alice --password hunter2"))
+                .isEqualTo(2);
+        assertThat(mistyped.err.toString()).contains("do not match");
+        assertThat(script.err.toString()).contains("--password FILE").doesNotContain("hunter2");
+        assertThat(agent.asked).isEmpty();
+    }
+
+    @Test
+    void listShowsIdsAndUsersThatWereAddedWithSmbpasswd() {
+        FakeConsole script = FakeConsole.script();
+        assertThat(script.types(agent, "user list g1")).isZero();
+        assertThat(script.out.toString())
+                .containsPattern("alice +70000 +alice:70000 staff:70001 +set")
+                .contains("(added with smbpasswd)");
+    }
+}

@@ -1,0 +1,44 @@
+package sfo.ops.api;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import sfo.protocol.model.GroupUser;
+import sfo.protocol.model.UnixAccounts;
+
+/** The Unix accounts of groups' users on this host, and their SMB passwords on the groups' volumes. */
+public interface UserAccounts {
+    /** All local accounts, and those of a directory service that have one of these names or IDs. */
+    UnixAccounts lookUp(Set<String> namesAndIds, Call call) throws HostException;
+
+    /** The accounts that matter to these users. */
+    default UnixAccounts lookUp(List<GroupUser> users, Call call) throws HostException {
+        Set<String> keys = new TreeSet<>();
+        for (GroupUser user : users) {
+            keys.addAll(List.of(user.name(), Long.toString(user.uid())));
+            user.groups().forEach((name, gid) -> keys.addAll(List.of(name, Long.toString(gid))));
+        }
+        return lookUp(keys, call);
+    }
+
+    /**
+     * Creates the missing users, groups and memberships. Never deletes an account or changes an ID.
+     *
+     * @throws HostException if an account conflicts with an existing one, after all others were created
+     */
+    void create(List<GroupUser> users, Call call) throws HostException;
+
+    /**
+     * Sets an SMB password durably, adding the user to the group's Samba database if necessary.
+     *
+     * @param state the directory of the group's servers, on a mounted volume
+     */
+    void setPassword(String group, Path state, String user, String password, Call call) throws HostException;
+
+    /** Deletes a user from the group's Samba database, if it is there, and ends its sessions. */
+    void removePassword(String group, Path state, String user, Call call) throws HostException;
+
+    /** The users in the group's Samba database. */
+    Set<String> withPassword(String group, Path state, Call call) throws HostException;
+}

@@ -1,0 +1,136 @@
+package sfo.ops.linux;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.api.UserAccounts;
+import sfo.ops.exec.Exec;
+import sfo.ops.share.smb.SmbPasswords;
+import sfo.protocol.model.GroupUser;
+import sfo.protocol.model.UnixAccounts;
+
+/** Manages Unix accounts with the shadow tools, so that {@code chown} and {@code ls} on the appliance know them. */
+final class LinuxUsers implements UserAccounts {
+    /** The exit code of getent when a key is not found. */
+    private static final int NOT_FOUND = 2;
+
+    private final Exec exec;
+    private final SmbPasswords passwords;
+
+    LinuxUsers(Exec exec, SmbPasswords passwords) {
+        this.exec = exec;
+        this.passwords = passwords;
+    }
+
+    @Override
+    public UnixAccounts lookUp(Set<String> namesAndIds, Call call) throws HostException {
+        return new UnixAccounts(
+                entries("passwd", namesAndIds, call).stream()
+                        .filter(fields -> fields[3].matches("\\d{1,10}"))
+                        .map(fields ->
+                                new UnixAccounts.User(fields[0], Long.parseLong(fields[2]), Long.parseLong(fields[3])))
+                        .toList(),
+                entries("group", namesAndIds, call).stream()
+                        .map(fields -> new UnixAccounts.Group(
+                                fields[0], Long.parseLong(fields[2]), List.of(fields[3].split(","))))
+                        .toList());
+    }
+
+    /** A directory service may be too large to list, so it is asked only for the keys. */
+    private List<String[]> entries(String database, Set<String> keys, Call call) throws HostException {
+        String lines = exec.need(call, "getent", "-s", "files", database);
+        if (!keys.isEmpty()) {
+            List<String> argv = new ArrayList<>(List.of("getent", "--", database));
+            argv.addAll(keys);
+            Exec.Output named = exec.run(call, argv, "");
+            if (!named.ok() && named.exit() != NOT_FOUND) {
+                throw new HostException(
+                        "getent " + database + " failed: " + named.err().strip());
+            }
+            lines += "\n" + named.out();
+        }
+        return lines.lines()
+                .distinct()
+                .map(line -> line.split(":", -1))
+                .filter(fields -> fields.length > 3 && fields[2].matches("\\d{1,10}"))
+                .toList();
+    }
+
+    @Override
+    public synchronized void create(List<GroupUser> users, Call call) throws HostException {
+        UnixAccounts present = lookUp(users, call);
+        List<String> failures = new ArrayList<>();
+        for (GroupUser user : users) {
+            List<String> conflicts = present.conflicts(user);
+            failures.addAll(conflicts);
+            if (conflicts.isEmpty() && !present.has(user)) {
+                try {
+                    create(user, lookUp(List.of(user), call), call);
+                } catch (HostException e) {
+                    failures.add(String.valueOf(e.getMessage()));
+                }
+            }
+        }
+        if (!failures.isEmpty()) {
+            throw new HostException(String.join("; ", failures));
+        }
+    }
+
+    private void create(GroupUser user, UnixAccounts present, Call call) throws HostException {
+        for (Map.Entry<String, Long> group : user.groups().entrySet()) {
+            if (present.group(group.getKey()).isEmpty()) {
+                exec.need(call, "groupadd", "--gid", group.getValue().toString(), group.getKey());
+            }
+        }
+        if (present.user(user.name()).isEmpty()) {
+            // The account has no Unix password, shell or home directory. --system also keeps it from getting
+            // subordinate IDs.
+            exec.need(
+                    call,
+                    "useradd",
+                    "--system",
+                    "--no-log-init",
+                    "--no-create-home",
+                    "--home-dir",
+                    "/nonexistent",
+                    "--shell",
+                    "/usr/sbin/nologin",
+                    "--comment",
+                    "simple-failover user",
+                    "--uid",
+                    Long.toString(user.uid()),
+                    "--gid",
+                    Long.toString(user.gid()),
+                    user.name());
+        }
+        for (String group : user.supplementaryGroups()) {
+            if (!present.isMember(user.name(), group)) {
+                exec.need(call, "gpasswd", "--add", user.name(), group);
+            }
+        }
+        for (String group : user.formerGroups()) {
+            if (present.isMember(user.name(), group)) {
+                exec.need(call, "gpasswd", "--delete", user.name(), group);
+            }
+        }
+    }
+
+    @Override
+    public void setPassword(String group, Path state, String user, String password, Call call) throws HostException {
+        passwords.set(group, state, user, password, call);
+    }
+
+    @Override
+    public void removePassword(String group, Path state, String user, Call call) throws HostException {
+        passwords.remove(group, state, user, call);
+    }
+
+    @Override
+    public Set<String> withPassword(String group, Path state, Call call) throws HostException {
+        return passwords.users(group, state, call);
+    }
+}

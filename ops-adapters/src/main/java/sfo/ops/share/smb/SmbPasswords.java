@@ -1,0 +1,89 @@
+package sfo.ops.share.smb;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.server.GroupServers;
+import sfo.ops.server.GroupServers.Server;
+import sfo.ops.server.RunFiles;
+import sfo.protocol.plan.Resource.SmbServer;
+
+/** Edits a group's Samba user database, whether or not the group has an SMB server yet. */
+public final class SmbPasswords {
+    private final Exec exec;
+    private final GroupServers servers;
+
+    public SmbPasswords(Exec exec, GroupServers servers) {
+        this.exec = exec;
+        this.servers = servers;
+    }
+
+    /** The password is passed on standard input, so that it does not appear in the process list. */
+    public void set(String group, Path state, String user, String password, Call call) throws HostException {
+        run(group, state, password + "\n" + password + "\n", call, "smbpasswd", "-c", "-s", "-a", user);
+        exec.need(call, "sync", "--file-system", state.toString());
+    }
+
+    public void remove(String group, Path state, String user, Call call) throws HostException {
+        if (users(group, state, call).contains(user)) {
+            run(group, state, "", call, "pdbedit", "-s", "--delete", "--user=" + user);
+            exec.need(call, "sync", "--file-system", state.toString());
+            endSessions(group, user, call);
+        }
+    }
+
+    public Set<String> users(String group, Path state, Call call) throws HostException {
+        if (!Files.exists(state.resolve("private/passdb.tdb"))) {
+            return Set.of();
+        }
+        return run(group, state, "", call, "pdbedit", "-s", "--list")
+                .lines()
+                .filter(line -> line.matches("[^:]+:\\d+:.*"))
+                .map(line -> line.substring(0, line.indexOf(':')))
+                .collect(Collectors.toSet());
+    }
+
+    private void endSessions(String group, String user, Call call) throws HostException {
+        Server server = servers.server(group, "smb");
+        if (servers.processes(server).isEmpty()) {
+            return;
+        }
+        String conf = server.file("smb.conf").toString();
+        for (String line :
+                exec.need(call, "smbstatus", "-s", conf, "--brief").lines().toList()) {
+            String[] columns = line.split("\\s+", 3);
+            if (columns.length == 3 && columns[0].matches("\\d+") && columns[1].equals(user)) {
+                exec.tell(call, "smbcontrol", "-s", conf, columns[0], "shutdown");
+            }
+        }
+    }
+
+    /** Runs a tool with a temporary smb.conf that names the group's database. One at a time: they share a directory. */
+    private synchronized String run(
+            String group, Path state, String input, Call call, String tool, String confFlag, String... arguments)
+            throws HostException {
+        if (Exec.find(tool).isEmpty()) {
+            throw new HostException("the command " + tool + " is missing; run: apt-get install samba");
+        }
+        Server server = servers.server(group, "users");
+        try {
+            SmbConf.makeState(state);
+            SmbConf.write(
+                    server,
+                    SmbConf.render(new SmbServer(group, List.of(), Map.of(), state.toString()), server.folder()));
+            List<String> argv = new ArrayList<>(
+                    List.of(tool, confFlag, server.file("smb.conf").toString()));
+            argv.addAll(List.of(arguments));
+            return exec.need(call, argv, input);
+        } finally {
+            RunFiles.delete(server.folder());
+        }
+    }
+}
