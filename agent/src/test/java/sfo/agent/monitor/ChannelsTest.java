@@ -13,6 +13,7 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -24,6 +25,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.subethamail.smtp.auth.EasyAuthenticationHandlerFactory;
+import org.subethamail.smtp.auth.LoginFailedException;
 import org.subethamail.wiser.Wiser;
 import sfo.agent.rules.alert.ActiveAlert;
 import sfo.agent.rules.alert.Alert;
@@ -148,6 +151,38 @@ class ChannelsTest {
             assertThat(parsed.getHeader("Bcc")).isNull();
             assertThat((String) parsed.getContent()).contains("On b, run: sfo failover g1");
         });
+    }
+
+    @Test
+    void mailLogsInWithThePasswordFromAFile(@TempDir Path directory) throws Exception {
+        int port = Ports.reserve();
+        Wiser server = Wiser.create(org.subethamail.smtp.server.SMTPServer.port(port)
+                .bindAddress(InetAddress.getLoopbackAddress())
+                .hostName("localhost")
+                .requireAuth(true)
+                .authenticationHandlerFactory(new EasyAuthenticationHandlerFactory((user, password, context) -> {
+                    if (!user.equals("sfo") || !password.equals("right")) {
+                        throw new LoginFailedException();
+                    }
+                })));
+        Path file = Files.writeString(directory.resolve("password"), "wrong\n");
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
+        Mailer mailer = new Mailer(new Monitoring.Mail(
+                "127.0.0.1",
+                port,
+                Monitoring.Security.NONE,
+                "sfo@example.test",
+                List.of("ops@example.test"),
+                Optional.of(new Monitoring.Login("sfo", file))));
+        server.start();
+        try {
+            assertThatThrownBy(() -> mailer.send(message("first"))).hasMessageContaining("535");
+            Files.writeString(file, "right\r\n");
+            mailer.send(message("second"));
+        } finally {
+            server.stop();
+        }
+        assertThat(server.getMessages()).hasSize(1);
     }
 
     private static Mailer mailer(int port, Monitoring.Security security) {

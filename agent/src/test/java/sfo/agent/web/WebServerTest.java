@@ -2,15 +2,18 @@ package sfo.agent.web;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
@@ -144,6 +147,42 @@ class WebServerTest {
             assertThat(status("Basic " + basic)).startsWith("HTTP/1.1 200");
             assertThat(status("Bearer " + TOKEN + "0")).startsWith("HTTP/1.1 401");
             assertThat(status("Basic !")).startsWith("HTTP/1.1 401");
+        }
+    }
+
+    @Test
+    void oversizedRequestsAndSilentClientsAreDisconnected() throws Exception {
+        WebServer server = start(Optional.empty(), Optional.empty());
+        try (server;
+                Socket silent = new Socket(address.getAddress(), address.getPort())) {
+            silent.getOutputStream().write("GET / HT".getBytes(StandardCharsets.UTF_8));
+            assertThat(isAnswered("X-Large: " + "x".repeat(20_000))).isFalse();
+            assertThat(isAnswered("X-Small: " + "x".repeat(2_000))).isTrue();
+            assertThat(silent.getInputStream().read()).isEqualTo(-1);
+        }
+    }
+
+    @Test
+    void connectionsBeyondTheLimitAreClosedUntilOthersEnd() throws Exception {
+        WebServer server = start(Optional.empty(), Optional.empty());
+        List<Socket> idle = new ArrayList<>();
+        try (server) {
+            while (idle.size() < 256) {
+                idle.add(new Socket(address.getAddress(), address.getPort()));
+            }
+            assertThat(isAnswered("X: 1")).isFalse();
+            for (Socket socket : idle) {
+                socket.close();
+            }
+            await().until(() -> isAnswered("X: 1"));
+        }
+    }
+
+    private boolean isAnswered(String header) throws IOException {
+        try {
+            return request("GET /api/v1/members", "Host: localhost", header).startsWith("HTTP/1.1 200");
+        } catch (SocketException reset) {
+            return false;
         }
     }
 
