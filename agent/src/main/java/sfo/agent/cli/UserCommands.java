@@ -15,6 +15,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import sfo.agent.cli.render.Table;
+import sfo.agent.operations.UserOperations.Password;
 import sfo.agent.operations.UserOperations.UserView;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
@@ -97,15 +98,31 @@ final class UserCommands extends CommandGroup {
         @Option(names = "--no-password", description = "Do not set an SMB password. An existing one is kept.")
         boolean noPassword;
 
+        @Option(
+                names = "--passdb",
+                paramLabel = "FILE",
+                description = "Copy the user's password from the passdb.tdb of another Samba server.")
+        @Nullable
+        String passdb;
+
+        private Password secret() {
+            if (passdb != null) {
+                return new Password.Copied(session().console.folder().resolve(passdb));
+            }
+            return noPassword ? new Password.None() : new Password.Typed(password.read(session(), name));
+        }
+
         @Override
         Answer run() {
             validate();
-            if (noPassword && password.file != null) {
-                throw new Session.Usage("--password cannot be combined with --no-password");
+            if (Stream.of(noPassword, password.file != null, passdb != null)
+                            .filter(given -> given)
+                            .count()
+                    > 1) {
+                throw new Session.Usage("expected only one of --password, --passdb and --no-password");
             }
             Requests.NewUser user = new Requests.NewUser(group, name, Optional.ofNullable(uid), unixGroups(groups));
-            Optional<String> secret = noPassword ? Optional.empty() : Optional.of(password.read(session(), name));
-            return session().await(operations().users().addUser(user, secret, operator()));
+            return session().await(operations().users().addUser(user, secret(), operator()));
         }
     }
 

@@ -1,5 +1,6 @@
 package sfo.agent.operations;
 
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,11 +19,26 @@ public interface UserOperations {
      */
     record UserView(String name, Optional<GroupUser> account, Optional<Boolean> password) {}
 
+    /** Where the SMB password of a new user comes from. */
+    sealed interface Password {
+        /** The Samba database is left as it is. */
+        record None() implements Password {}
+
+        record Typed(String text) implements Password {
+            @Override
+            public String toString() {
+                return "a password";
+            }
+        }
+
+        /** @param database the {@code passdb.tdb} of another server */
+        record Copied(Path database) implements Password {}
+    }
+
     /** The body is a list of {@link UserView}. */
     CompletionStage<Answer> users(String group);
 
-    /** @param password empty to leave the Samba database as it is */
-    CompletionStage<Answer> addUser(Requests.NewUser user, Optional<String> password, Requests.Operator by);
+    CompletionStage<Answer> addUser(Requests.NewUser user, Password password, Requests.Operator by);
 
     /** @param joined Unix groups by name, each with its ID if one was specified */
     CompletionStage<Answer> changeGroups(

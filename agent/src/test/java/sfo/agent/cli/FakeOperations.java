@@ -32,6 +32,7 @@ import sfo.agent.operations.ShareOperations;
 import sfo.agent.operations.TargetOperations;
 import sfo.agent.operations.TokenOperations;
 import sfo.agent.operations.UserOperations;
+import sfo.agent.operations.UserOperations.Password;
 import sfo.agent.operations.UserOperations.UserView;
 import sfo.agent.operations.VolumeOperations;
 import sfo.config.load.Settings;
@@ -569,7 +570,7 @@ public final class FakeOperations
     }
 
     @Override
-    public CompletionStage<Answer> addUser(Requests.NewUser user, Optional<String> password, Requests.Operator by) {
+    public CompletionStage<Answer> addUser(Requests.NewUser user, Password password, Requests.Operator by) {
         return act(List.of(user, password), by);
     }
 

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import sfo.agent.operations.UserOperations;
 import sfo.protocol.control.Requests;
 
 class UserCommandsTest {
@@ -29,7 +30,8 @@ class UserCommandsTest {
         Map<String, Optional<Long>> groups = Map.of("staff", Optional.empty(), "web", Optional.of(2000L));
         assertThat(agent.asked)
                 .containsExactly(List.of(
-                        new Requests.NewUser("g1", "carol", Optional.of(1001L), groups), Optional.of("s3cret")));
+                        new Requests.NewUser("g1", "carol", Optional.of(1001L), groups),
+                        new UserOperations.Password.Typed("s3cret")));
     }
 
     @ParameterizedTest

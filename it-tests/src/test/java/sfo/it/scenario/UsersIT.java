@@ -26,8 +26,15 @@ class UsersIT extends AdminScenario {
     void usersHaveTheSameIdsAndPasswordsAfterAFailover() throws Exception {
         shell("a", "groupadd -g 4500 family; useradd -u 4001 -G family old");
         shell("b", "useradd -u 4002 other");
-        expect(0, "a", "user add demo alice --group staff2 --password " + password("first one"));
-        expect(0, "a", "user add demo old --password " + password("old"));
+        expect(0, "a", "user add demo alice --group staff2 --password " + password("first 8c1f0"));
+        shell(
+                "a",
+                "mkdir -p /var/lib/samba/private; printf 'old\\nold\\n' | pdbedit -s /dev/null -b tdbsam:/run/old.tdb -a -t -u old");
+        assertThat(expect(3, "a", "user add demo absent --passdb /run/old.tdb").text())
+                .contains("has no user absent");
+        assertThat(expect(3, "a", "user add demo old --passdb /etc/passwd").text())
+                .contains("expected a Samba user database");
+        expect(0, "a", "user add demo old --passdb /run/old.tdb");
         assertThat(expect(3, "a", "user add demo thief --uid 4002 --no-password")
                         .out())
                 .contains("belongs to other");
@@ -40,7 +47,7 @@ class UsersIT extends AdminScenario {
         shell("a", "install -d -m 770 -g staff2 " + TANK + "/team");
         expect(0, "a", "share create demo team --smb --path team");
         expect(0, "a", "user passwd demo alice --password " + password("second"));
-        assertThat(smb("alice%first one", "ls")).contains("LOGON_FAILURE");
+        assertThat(smb("alice%first 8c1f0", "ls")).contains("LOGON_FAILURE");
         assertThat(smb("alice%second", "mkdir hers")).isEmpty();
         assertThat(smb("old%old", "mkdir his")).contains("ACCESS_DENIED");
         assertThat(check("b")).noneMatch(code -> code.startsWith("ACCOUNT"));
@@ -60,7 +67,7 @@ class UsersIT extends AdminScenario {
         lab.powerOn("a");
         until("a has caught up", () -> ids("a").equals(ids("b")));
         assertThat(ids("a")).doesNotContain("family");
-        assertThat(filesWith("first one")).isEmpty();
+        assertThat(filesWith("first 8c1f0")).isEmpty();
     }
 
     @Test

@@ -36,6 +36,12 @@ public interface UserAccounts {
      */
     void setPassword(String group, Path state, String user, String password, Call call) throws HostException;
 
+    /** The users in another server's {@code passdb.tdb}. */
+    Set<String> usersIn(Path database, String group, Path state, Call call) throws HostException;
+
+    /** Copies a user's password hash and account flags from another server's {@code passdb.tdb}, durably. */
+    void copyPassword(Path database, String group, Path state, String user, Call call) throws HostException;
+
     /** Deletes a user from the group's Samba database, if it is there, and ends its sessions. */
     void removePassword(String group, Path state, String user, Call call) throws HostException;
 

@@ -125,6 +125,16 @@ final class LinuxUsers implements UserAccounts {
     }
 
     @Override
+    public Set<String> usersIn(Path database, String group, Path state, Call call) throws HostException {
+        return passwords.usersIn(database, group, state, call);
+    }
+
+    @Override
+    public void copyPassword(Path database, String group, Path state, String user, Call call) throws HostException {
+        passwords.copy(database, group, state, user, call);
+    }
+
+    @Override
     public void removePassword(String group, Path state, String user, Call call) throws HostException {
         passwords.remove(group, state, user, call);
     }

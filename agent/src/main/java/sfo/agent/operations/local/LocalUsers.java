@@ -82,12 +82,13 @@ final class LocalUsers implements UserOperations {
     }
 
     @Override
-    public CompletionStage<Answer> addUser(Requests.NewUser asked, Optional<String> password, Operator by) {
+    public CompletionStage<Answer> addUser(Requests.NewUser asked, Password password, Operator by) {
         Set<String> keys = new TreeSet<>(asked.groups().keySet());
         keys.add(asked.name());
         return onActive(
                 asked.group(),
                 now -> decide(keys, (here, known) -> UserRules.made(now, asked, here, known))
+                        .thenCompose(user -> needAvailable(now, user, password))
                         .thenCompose(user -> define(
                                 now,
                                 user,
@@ -108,7 +109,18 @@ final class LocalUsers implements UserOperations {
                                 (here, known) ->
                                         UserRules.withGroups(UserRules.need(now, name), joined, left, here, known))
                         .thenCompose(user ->
-                                define(now, user, d -> UserRules.replacing(d, user), done, Optional.empty(), by)));
+                                define(now, user, d -> UserRules.replacing(d, user), done, new Password.None(), by)));
+    }
+
+    private CompletionStage<GroupUser> needAvailable(GroupDefinition group, GroupUser user, Password password) {
+        return onHost((accounts, call) -> {
+            if (password instanceof Password.Copied copied
+                    && !accounts.usersIn(copied.database(), group.name(), state(group), call)
+                            .contains(user.name())) {
+                throw new HostException(copied.database() + " has no user " + user.name() + ". No changes were made.");
+            }
+            return user;
+        });
     }
 
     private CompletionStage<GroupUser> decide(
@@ -131,7 +143,7 @@ final class LocalUsers implements UserOperations {
             GroupUser user,
             UnaryOperator<GroupDefinition> change,
             String done,
-            Optional<String> password,
+            Password password,
             Operator by) {
         return access.prerequisites
                 .surveyReachable(now.withUsers(List.of(user)))
@@ -160,12 +172,13 @@ final class LocalUsers implements UserOperations {
                 });
     }
 
-    private CompletionStage<Answer> setUp(
-            GroupDefinition group, GroupUser user, Optional<String> password, Answer done) {
+    private CompletionStage<Answer> setUp(GroupDefinition group, GroupUser user, Password password, Answer done) {
         return onHost((accounts, call) -> {
                     accounts.create(List.of(user), call);
-                    if (password.isPresent()) {
-                        accounts.setPassword(group.name(), state(group), user.name(), password.get(), call);
+                    if (password instanceof Password.Typed typed) {
+                        accounts.setPassword(group.name(), state(group), user.name(), typed.text(), call);
+                    } else if (password instanceof Password.Copied copied) {
+                        accounts.copyPassword(copied.database(), group.name(), state(group), user.name(), call);
                     }
                     return done;
                 })

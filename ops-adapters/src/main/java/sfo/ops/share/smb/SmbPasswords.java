@@ -1,8 +1,12 @@
 package sfo.ops.share.smb;
 
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -17,6 +21,8 @@ import sfo.protocol.plan.Resource.SmbServer;
 
 /** Edits a group's Samba user database, whether or not the group has an SMB server yet. */
 public final class SmbPasswords {
+    private static final byte[] TDB_MAGIC = "TDB file\n".getBytes(StandardCharsets.US_ASCII);
+
     private final Exec exec;
     private final GroupServers servers;
 
@@ -43,9 +49,62 @@ public final class SmbPasswords {
         if (!Files.exists(state.resolve("private/passdb.tdb"))) {
             return Set.of();
         }
-        return run(group, state, "", call, "pdbedit", "-s", "--list")
-                .lines()
-                .filter(line -> line.matches("[^:]+:\\d+:.*"))
+        return names(run(group, state, "", call, "pdbedit", "-s", "--list"));
+    }
+
+    public synchronized Set<String> usersIn(Path database, String group, Path state, Call call) throws HostException {
+        return names(run(group, state, "", call, "pdbedit", "-s", "--backend=" + backend(database, group), "--list"));
+    }
+
+    /**
+     * Goes through the format of smbpasswd(5), which has no RID, because the old RID may be in use here. pdbedit reports
+     * success even if it copies nothing.
+     */
+    public synchronized void copy(Path database, String group, Path state, String user, Call call)
+            throws HostException {
+        String entry = run(
+                group,
+                state,
+                "",
+                call,
+                "pdbedit",
+                "-s",
+                "--backend=" + backend(database, group),
+                "--list",
+                "--smbpasswd-style",
+                "--user=" + user);
+        Path file = scratch(group).resolve("smbpasswd");
+        RunFiles.write(file, entry);
+        String output = run(group, state, "", call, "pdbedit", "-s", "--import=smbpasswd:" + file);
+        if (!users(group, state, call).contains(user)) {
+            throw new HostException("pdbedit did not copy user " + user + " from " + database + ": " + output.strip());
+        }
+        exec.need(call, "sync", "--file-system", state.toString());
+    }
+
+    /** A copy for the next {@link #run}, because pdbedit converts an older database in place. */
+    private String backend(Path database, String group) throws HostException {
+        try (InputStream in = Files.newInputStream(database)) {
+            if (!Arrays.equals(in.readNBytes(TDB_MAGIC.length), TDB_MAGIC)) {
+                throw new HostException(
+                        database + ": expected a Samba user database, such as /var/lib/samba/private/passdb.tdb");
+            }
+            return "tdbsam:" + Files.write(scratch(group).resolve("passdb.tdb"), Files.readAllBytes(database));
+        } catch (IOException e) {
+            throw new HostException("cannot read " + database + ": " + e, e);
+        }
+    }
+
+    /** A private directory that the next {@link #run} deletes. */
+    private Path scratch(String group) throws HostException {
+        Path directory = servers.server(group, "users").file("imported");
+        RunFiles.folder(directory, "rwx------");
+        return directory;
+    }
+
+    private static Set<String> names(String listing) {
+        return listing.lines()
+                .filter(line -> line.matches("[^:]+:-?\\d+:.*"))
                 .map(line -> line.substring(0, line.indexOf(':')))
                 .collect(Collectors.toSet());
     }
