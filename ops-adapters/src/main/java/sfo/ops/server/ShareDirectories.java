@@ -9,17 +9,16 @@ import java.util.Map;
 import sfo.ops.api.HostException;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Share;
+import sfo.protocol.model.ShellWord;
 
 /** Logic common to SMB and NFS shares: directory locations, allowed clients and validation of a set of shares. */
 public final class ShareDirectories {
-    /** The folder that a share without a path serves. */
-    static final String ROOT = "data";
 
     public static final String PLAIN = "text without any of % \\ \" $ ` { } ; # or control characters";
 
     private ShareDirectories() {}
 
-    /** Where the share lies on this host. */
+    /** The share's directory on this host. For a path such as {@code homes/%S}, its fixed part. */
     public static Path of(Share share, Map<String, String> mounts) throws HostException {
         String mount = mounts.get(share.volume());
         if (mount == null) {
@@ -27,7 +26,7 @@ public final class ShareDirectories {
                     + ", which is not mounted by this plan (mounted volumes: " + mounts.keySet()
                     + "); run: sfo share list");
         }
-        return Path.of(mount, share.path().isEmpty() ? ROOT : share.path());
+        return Path.of(mount, share.directory());
     }
 
     /**
@@ -47,7 +46,7 @@ public final class ShareDirectories {
             }
             if (!Files.isDirectory(folder)) {
                 throw new HostException("share " + share.name() + ": " + folder
-                        + " is not a directory; to create it, run: mkdir -p " + folder);
+                        + " is not a directory; to create it, run: mkdir -p " + ShellWord.of(folder.toString()));
             }
         }
     }

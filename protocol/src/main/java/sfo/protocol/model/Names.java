@@ -1,5 +1,6 @@
 package sfo.protocol.model;
 
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -12,6 +13,10 @@ public final class Names {
     private static final int LONGEST_APPLIANCE = 64;
 
     private static final Pattern SHARE = Pattern.compile("[A-Za-z0-9]([A-Za-z0-9_.-]{0,78}[A-Za-z0-9])?");
+    private static final int LONGEST_SMB_SHARE = 255;
+    /** U+FFFD replaces bytes that were not UTF-8. A name of dots would leave its directory through {@code %S}. */
+    private static final Pattern NOT_IN_SMB_SHARE = Pattern.compile("[\\]/\\\\\\p{Cc}\\p{Cs}\\uFFFD]| {2}|^\\.+$");
+
     private static final Pattern DEVICE = Pattern.compile("[A-Za-z0-9_.:-]{1,15}");
 
     private Names() {}
@@ -53,6 +58,57 @@ public final class Names {
                     "share",
                     value,
                     "1 to 80 letters, digits, '-', '_' and '.', beginning and ending with a letter or digit");
+        }
+        return value;
+    }
+
+    /**
+     * Validates the name of an SMB share: anything that Samba reads literally as a section name and that a client can
+     * put into a UNC path. Samba collapses repeated spaces.
+     *
+     * @return {@code value}, unchanged
+     */
+    public static String smbShare(String value) {
+        if (value.isBlank()
+                || !value.equals(value.strip())
+                || value.getBytes(StandardCharsets.UTF_8).length > LONGEST_SMB_SHARE
+                || NOT_IN_SMB_SHARE.matcher(value).find()
+                || !SmbVariables.in(value).isEmpty()) {
+            throw new Invalid(
+                    "share",
+                    value,
+                    "an SMB share name of 1 to " + LONGEST_SMB_SHARE
+                            + " bytes of UTF-8, without ']', '/', '\\', control characters, variables such as %U, or"
+                            + " leading, trailing or repeated spaces");
+        }
+        return value;
+    }
+
+    /**
+     * Validates the directory of an SMB share. Below its first component, it may contain the variables that select a
+     * directory for each user.
+     *
+     * @return {@code value}, unchanged
+     */
+    public static String smbPath(String value) {
+        if (value.startsWith("/")
+                || List.of(value.split("/")).contains("..")
+                || value.chars().anyMatch(c -> c < ' ')) {
+            throw new Invalid("path", value, "a path below the volume's root, without '..' or control characters");
+        }
+        if (!SmbVariables.onlyOf(value, SmbVariables.IN_PATHS)) {
+            throw new Invalid(
+                    "path",
+                    value,
+                    "no variables other than " + SmbVariables.list(SmbVariables.IN_PATHS)
+                            + "; Samba reads '%' before a letter as a variable");
+        }
+        if (!SmbVariables.in(value).isEmpty() && SmbVariables.fixedParent(value).matches("[./]*")) {
+            throw new Invalid(
+                    "path",
+                    value,
+                    "a fixed directory before the first variable, such as homes/%S, because the volume's root holds"
+                            + " the group's internal files. In an import, use --root /OLD=VOLUME:homes");
         }
         return value;
     }

@@ -29,17 +29,25 @@ public record Share(
     }
 
     public Share {
-        Names.share(name);
+        if (protocol == Protocol.SMB) {
+            Names.smbShare(name);
+            Names.smbPath(path);
+        } else {
+            Names.share(name);
+            Names.path(path);
+        }
         Names.name("volume", volume);
-        Names.path(path);
         clients = Cidr.withPrefixLengths(clients);
         if (id < 1 || id > 65535) {
             throw new Invalid("id", id, "1 to 65535");
         }
     }
 
-    /** The shared directory, relative to the volume's root. */
+    /** The shared directory, relative to the volume's root. For a path such as {@code homes/%S}, its fixed part. */
     public String directory() {
-        return path.isEmpty() ? "data" : path;
+        if (path.isEmpty()) {
+            return "data";
+        }
+        return protocol == Protocol.SMB ? SmbVariables.fixedParent(path) : path;
     }
 }

@@ -13,6 +13,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ResourceNames;
 import sfo.protocol.model.Share;
+import sfo.protocol.model.SmbModules;
 
 /** Finds shares through which clients can reach the files of a more restricted share. */
 public final class ExposureRules {
@@ -96,14 +97,21 @@ public final class ExposureRules {
             if (!allowed.isEmpty() && (list("valid users").isEmpty() || !allowed.containsAll(list("valid users")))) {
                 return Optional.of("to more users");
             }
+            if (other.hasWindowsAcls() && !hasWindowsAcls()) {
+                return Optional.of("without their Windows ACLs");
+            }
             return Stream.of("invalid users", "hosts deny")
                     .filter(key -> !list(key).containsAll(other.list(key)))
                     .findFirst()
                     .map(key -> "despite its \"" + key + "\"");
         }
 
+        private boolean hasWindowsAcls() {
+            return list(SmbModules.MODULES).contains("acl_xattr");
+        }
+
         private boolean requiresEncryption() {
-            return options.getOrDefault("smb encrypt", "").matches("(?i)required|mandatory");
+            return options.getOrDefault("smb encrypt", "").matches("(?i)required|mandatory|forced?|enforced");
         }
 
         private List<String> list(String key) {

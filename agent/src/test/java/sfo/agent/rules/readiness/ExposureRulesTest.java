@@ -39,6 +39,7 @@ class ExposureRulesTest {
         "'', 10.0.0.0/8, '', 10.1.0.0/16, true",
         "'', 10.1.0.0/16, '', 10.1.0.7, true",
         "'', users, '', smb encrypt=required, true",
+        "'', users, '', vfs objects=acl_xattr, true",
         "'', users, '', invalid users=bob, true",
         "'', users, '', read-only, true"
     })

@@ -5,32 +5,31 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
-import sfo.ops.server.ShareDirectories;
 import sfo.ops.share.smb.SmbConf;
+import sfo.ops.share.smb.SmbOptions;
 import sfo.protocol.control.Import;
 import sfo.protocol.model.Invalid;
-import sfo.protocol.model.Share;
 
 /** Imports a Samba configuration through {@code testparm}, which resolves synonyms, defaults and copied sections. */
 final class SmbConfReader {
     private static final String IGNORED = "Ignoring ";
 
-    /** What a share says by its own fields, and what testparm has done already. */
-    private static final Set<String> FIELDS = Set.of(
-            "path", "read only", "guest ok", "hosts allow", "hosts deny", "printable", "available", "copy", "include");
-
     /** Samba removes quotes around these values. */
-    private static final Set<String> UNQUOTED = Set.of("path", "comment", "veto files", "dont descend");
+    private static final Set<String> UNQUOTED =
+            Set.of("path", "comment", "veto files", "dont descend", "hide files", "veto oplock files", "volume");
+
+    /** testparm prints a module's parameters as they were typed, but Samba ignores case and spaces in their names. */
+    private static final Map<String, String> MODULE_KEYS = SmbOptions.KEYS.stream()
+            .filter(key -> key.contains(":"))
+            .collect(Collectors.toUnmodifiableMap(SmbSource::canonical, key -> key));
 
     private SmbConfReader() {}
 
@@ -111,8 +110,7 @@ final class SmbConfReader {
                 (name, section) -> items.add(item(server, name, new SmbSettings(defaults, global, settings(section)))));
         Stream<String> dropped = global.keySet().stream()
                 .filter(new SmbSettings(defaults, global, Map.of())::isChanged)
-                .filter(key ->
-                        !SmbConf.OPTIONS.contains(key) && !FIELDS.contains(key) && !key.equals(SmbSource.UNREAD));
+                .filter(key -> !SmbShareImport.isImported(key));
         items.add(new Import.Skipped(
                 file,
                 "[global]",
@@ -122,8 +120,8 @@ final class SmbConfReader {
                 .lines()
                 .filter(line -> line.startsWith(IGNORED))
                 .distinct()
-                .forEach(line ->
-                        items.add(new Import.Skipped(file, line.substring(IGNORED.length()), "ignored by Samba")));
+                .forEach(line -> items.add(
+                        new Import.Skipped(file, "[global] " + line.substring(IGNORED.length()), "ignored by Samba")));
         return items;
     }
 
@@ -134,6 +132,9 @@ final class SmbConfReader {
             if (pair.length == 2) {
                 // its name since Samba 4.14, which older ones do not know
                 String key = pair[0].strip().replace("server smb encrypt", "smb encrypt");
+                if (key.contains(":") && !key.startsWith("idmap")) {
+                    key = MODULE_KEYS.getOrDefault(SmbSource.canonical(key), SmbSource.canonical(key));
+                }
                 String value = pair[1].strip();
                 settings.put(key, UNQUOTED.contains(key) ? SmbSource.unquoted(value) : value);
             }
@@ -154,60 +155,9 @@ final class SmbConfReader {
             if (main.hasGlobals() && !main.defines(name)) {
                 warnings.add("The [global] settings of " + main.file() + " were applied to this share.");
             }
-            return share(file, name, settings, warnings);
+            return new SmbShareImport(name, settings, warnings).convert(file);
         } catch (Invalid e) {
-            return new Import.Skipped(file, "[" + name + "]", String.valueOf(e.getMessage()));
+            return new Import.Skipped(file, name, String.valueOf(e.getMessage()));
         }
-    }
-
-    private static Import.Found share(String file, String name, SmbSettings settings, List<String> warnings) {
-        if (SmbConf.RESERVED.contains(name.toLowerCase(Locale.ROOT)) || settings.isYes("printable")) {
-            throw new Invalid(
-                    "section",
-                    name,
-                    "a share of one directory; printers and [homes] cannot be imported. For home directories, share their parent directory");
-        }
-        if (!settings.isYes("available")) {
-            throw new Invalid("available", "No", "an enabled share");
-        }
-        if (settings.isChanged(SmbSource.UNREAD)) {
-            throw SourceFiles.unreadInclude(settings.get(SmbSource.UNREAD));
-        }
-        Map<String, String> options = new TreeMap<>();
-        List<String> lost = new ArrayList<>();
-        Set<String> keys = new TreeSet<>(settings.own().keySet());
-        keys.addAll(SmbConf.OPTIONS);
-        keys.add("vfs objects");
-        keys.removeIf(key -> FIELDS.contains(key)
-                || !settings.isChanged(key)
-                || settings.get(key).isEmpty());
-        for (String key : keys) {
-            String value = settings.get(key);
-            boolean known = SmbConf.OPTIONS.contains(key);
-            if (known && (ShareDirectories.isPlain(value) || SmbConf.isAccounts(key, value))) {
-                options.put(key, value);
-            } else if (known && !key.equals("comment")) {
-                // without it, somebody might do more than before
-                throw new Invalid(key, value, ShareDirectories.PLAIN);
-            } else {
-                lost.add(key + " = " + value);
-            }
-        }
-        SmbRestrictions.apply(settings, options, warnings);
-        SmbHosts hosts = SmbHosts.effective(settings, lost, warnings);
-        if (!hosts.deny().isEmpty()) {
-            options.put("hosts deny", String.join(" ", hosts.deny()));
-        }
-        return new Import.Found(
-                file,
-                Share.Protocol.SMB,
-                name,
-                ShareImporter.folder(settings.get("path")),
-                settings.isYes("read only"),
-                settings.isYes("guest ok"),
-                hosts.allow(),
-                options,
-                lost.stream().distinct().toList(),
-                warnings.stream().distinct().toList());
     }
 }

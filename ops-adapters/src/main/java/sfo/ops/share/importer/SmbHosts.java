@@ -1,5 +1,6 @@
 package sfo.ops.share.importer;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import sfo.ops.server.ShareDirectories;
@@ -37,8 +38,11 @@ record SmbHosts(List<String> allow, List<String> deny) {
         List<String> allow = SmbSettings.words(allowed);
         List<String> deny = SmbSettings.words(denied);
         if (hasExcept(allow)) {
-            throw new Invalid(
-                    ALLOW, allowed, "no EXCEPT: a share cannot exclude individual clients of an allowed network");
+            List<String> rest = withoutExceptions(allow);
+            if (rest.isEmpty()) {
+                throw new Invalid(ALLOW, allowed, "at least one client that is not excepted");
+            }
+            allow = rest;
         }
         if (allow.isEmpty()) {
             return new SmbHosts(allow, deny);
@@ -51,6 +55,26 @@ record SmbHosts(List<String> allow, List<String> deny) {
         boolean deniesRest =
                 !hasExcept(deny) && deny.stream().map(SmbHosts::standardForm).anyMatch(Clients::isEveryone);
         return new SmbHosts(clients, deniesRest ? List.of() : deny);
+    }
+
+    /** The networks that {@code A EXCEPT B} matches. B may have exceptions of its own. */
+    private static List<String> withoutExceptions(List<String> entries) {
+        List<String> networks = new ArrayList<>();
+        for (int i = 0; i < entries.size(); i++) {
+            String entry = entries.get(i);
+            if (entry.equalsIgnoreCase("EXCEPT")) {
+                return Networks.difference(networks, withoutExceptions(entries.subList(i + 1, entries.size())));
+            } else if (entry.equalsIgnoreCase("ALL")) {
+                networks.addAll(List.of("0.0.0.0/1", "128.0.0.0/1", "::/1", "8000::/1"));
+            } else {
+                networks.add(Clients.address(standardForm(entry))
+                        .orElseThrow(() -> new Invalid(
+                                ALLOW,
+                                entry,
+                                "only addresses and networks in a list with EXCEPT; host names are not resolved")));
+            }
+        }
+        return networks;
     }
 
     /** Translates the forms that only Samba knows: {@code ALL}, and prefixes such as {@code 10.0.}. */

@@ -3,9 +3,10 @@ package sfo.ops.share.importer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
+import sfo.ops.share.smb.SmbOptions;
 import sfo.protocol.model.Invalid;
 
 /** Handles the restrictions of smb.conf(5) that have no share option: each is replaced, refused or reported. */
@@ -13,49 +14,12 @@ final class SmbRestrictions {
     private static final String ENCRYPT = "smb encrypt";
     private static final String REQUIRED = "required";
 
-    /** Modules that deny no access. Any other module might. */
-    private static final Set<String> HARMLESS_MODULES = Set.of(
-            "aio_fork",
-            "aio_linux",
-            "aio_pthread",
-            "audit",
-            "btrfs",
-            "cacheprime",
-            "cap",
-            "catia",
-            "commit",
-            "crossrename",
-            "default_quota",
-            "dirsort",
-            "extd_audit",
-            "fake_perms",
-            "fileid",
-            "fruit",
-            "full_audit",
-            "io_uring",
-            "linux_xfs_sgid",
-            "netatalk",
-            "offline",
-            "prealloc",
-            "preopen",
-            "readahead",
-            "recycle",
-            "shadow_copy",
-            "shadow_copy2",
-            "snapper",
-            "streams_depot",
-            "streams_xattr",
-            "syncops",
-            "time_audit",
-            "widelinks",
-            "xattr_tdb");
-
     /** The consequence of dropping each setting, if it differs from Samba's default. */
     private static final Map<String, String> CONSEQUENCES = new TreeMap<>(Map.of(
             "allow trusted domains", "in a domain, users of trusted domains can log in",
             "bind interfaces only", "the share is served on all of the group's addresses",
             "guest account", "guests act as the user nobody",
-            "hide new files timeout", "new files are visible immediately",
+            "winbind use default domain", "domain accounts must be written as DOMAIN\\NAME in user lists",
             "obey pam restrictions", "PAM account rules are not checked",
             "restrict anonymous", "anonymous clients can list the share names",
             "server smb3 encryption algorithms", "all of Samba's default ciphers are accepted",
@@ -73,7 +37,6 @@ final class SmbRestrictions {
     static void apply(SmbSettings settings, Map<String, String> options, List<String> warnings) {
         checkConnection(settings);
         checkAccounts(settings);
-        checkModules(settings, warnings);
         if (needsEncryption(settings, warnings)) {
             options.put(ENCRYPT, REQUIRED);
         }
@@ -82,11 +45,26 @@ final class SmbRestrictions {
                     "An unknown user with any password becomes a guest. The original server rejected that login (map to guest = "
                             + settings.get("map to guest") + ").");
         }
-        CONSEQUENCES.forEach((key, consequence) -> {
+        Map<String, String> consequences = new TreeMap<>(CONSEQUENCES);
+        if (!settings.isYes("guest ok")) {
+            consequences.remove("guest account");
+        } else if (settings.isYes("guest only") && settings.isChanged("guest account")) {
+            // Every client acted as that account.
+            String account = settings.get("guest account");
+            SmbOptions.violation("force user", account, true).ifPresent(expected -> {
+                throw new Invalid("guest account", account, expected);
+            });
+            options.putIfAbsent("force user", account);
+        }
+        if (options.containsKey("force user")) {
+            consequences.remove("guest account");
+        }
+        consequences.forEach((key, consequence) -> {
             if (settings.isChanged(key)) {
-                warnings.add("\"" + key + " = " + settings.get(key) + "\" is not imported: " + consequence + ".");
+                warnings.add(notImported(settings, key, consequence));
             }
         });
+        reportNarrowing(settings, warnings);
     }
 
     private static void checkConnection(SmbSettings settings) {
@@ -134,29 +112,38 @@ final class SmbRestrictions {
         }
     }
 
-    private static void checkModules(SmbSettings settings, List<String> warnings) {
-        for (String module : SmbSettings.words(settings.get("vfs objects"))) {
-            if (module.equals("acl_xattr") || module.equals("acl_tdb")) {
-                if (ignoresSystemAcls(settings, module)) {
-                    throw refusal(
-                            settings,
-                            "vfs objects",
-                            "Windows ACLs would no longer be enforced, and with \"ignore system acls\" there are no equivalent Unix permissions");
-                }
-                warnings.add(
-                        "Windows ACLs (" + module
-                                + ") are no longer enforced, including their deny entries. Only Unix permissions and POSIX ACLs apply.");
-            } else if (!HARMLESS_MODULES.contains(module)) {
-                throw refusal(settings, "vfs objects", "module " + module + " would no longer control access");
+    /** Reports the clients and files that the original served and the group's server does not. */
+    private static void reportNarrowing(SmbSettings settings, List<String> warnings) {
+        BiConsumer<String, String> report = (key, consequence) -> warnings.add(notImported(settings, key, consequence));
+        if (!settings.get("server min protocol").matches("SMB[23].*")) {
+            report.accept("server min protocol", "clients that speak only SMB 1 can no longer connect");
+        }
+        if (settings.get("ntlm auth").equals("ntlmv1-permitted")) {
+            report.accept("ntlm auth", "clients must log in with NTLMv2 or Kerberos");
+        }
+        if (settings.isYes("guest ok") && settings.get("map to guest").equalsIgnoreCase("bad password")) {
+            report.accept("map to guest", "a known user with a wrong password no longer becomes a guest");
+        }
+        if (settings.isYes("wide links")) {
+            report.accept("wide links", "symbolic links that leave the share are not followed");
+        }
+        if (!settings.get("unix charset").matches("(?i)utf-?8")) {
+            report.accept("unix charset", "file names must be in UTF-8");
+        }
+        if (!settings.get("server role").matches("auto|standalone.*")
+                || settings.get("security").matches("ADS|DOMAIN")) {
+            warnings.add("The original server was in a domain. Domain users need \"sfo domain join\", and get the Unix"
+                    + " ID 10,000,000 plus their RID; change the owners of their files if the IDs differ.");
+        }
+        for (String script : List.of("preexec", "root preexec")) {
+            if (settings.isChanged(script)) {
+                report.accept(script, "no script runs when a client connects, so create any directories in advance");
             }
         }
     }
 
-    /** testparm does not normalize the names of module settings. */
-    private static boolean ignoresSystemAcls(SmbSettings settings, String module) {
-        return Stream.concat(settings.global().keySet().stream(), settings.own().keySet().stream())
-                .filter(key -> key.replace(" ", "").equalsIgnoreCase(module + ":ignoresystemacls"))
-                .anyMatch(settings::isYes);
+    private static String notImported(SmbSettings settings, String key, String consequence) {
+        return "\"" + key + " = " + settings.get(key) + "\" is not imported: " + consequence + ".";
     }
 
     /** Signing and the minimum protocol cannot be set per share. Encryption implies both integrity and SMB 3. */

@@ -45,7 +45,7 @@ final class SmbSource {
     }
 
     boolean defines(String share) {
-        return shares.contains(canonical(share));
+        return shares.contains(section(share));
     }
 
     List<Import.Skipped> unread() {
@@ -72,8 +72,8 @@ final class SmbSource {
     private void add(Path from, String line) {
         String[] pair = line.split("=", 2);
         if (line.startsWith("[")) {
-            String name = canonical(line.substring(1).replaceFirst("].*", ""));
-            inGlobal = name.matches("globals?");
+            String name = section(line.substring(1).replaceFirst("].*", ""));
+            inGlobal = canonical(name).matches("globals?");
             if (!inGlobal) {
                 shares.add(name);
             }
@@ -106,8 +106,9 @@ final class SmbSource {
             text.append(UNREAD).append(" = ").append(target).append('\n');
             unread.add(new Import.Skipped(
                     from.toString(),
-                    "include = " + target,
-                    "not read; any shares or [global] settings in it are missing from this import"));
+                    from.toString(),
+                    "\"include = " + target
+                            + "\" was not read; any shares or [global] settings in it are missing from this import"));
         }
     }
 
@@ -115,8 +116,12 @@ final class SmbSource {
         return value.matches("\"[^\"]*\"") ? value.substring(1, value.length() - 1) : value;
     }
 
-    /** Samba ignores case and white space in names. */
-    private static String canonical(String name) {
+    private static String section(String name) {
+        return name.strip().replaceAll("\\s+", " ").toLowerCase(Locale.ROOT);
+    }
+
+    /** Samba ignores case and white space in the names of parameters. */
+    static String canonical(String name) {
         return name.replaceAll("\\s", "").toLowerCase(Locale.ROOT);
     }
 }

@@ -8,61 +8,28 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
+import java.util.Objects;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import java.util.regex.Pattern;
 import java.util.zip.CRC32;
 import sfo.ops.api.HostException;
 import sfo.ops.server.GroupServers.Server;
 import sfo.ops.server.RunFiles;
 import sfo.ops.server.ShareDirectories;
 import sfo.protocol.model.Share;
-import sfo.protocol.model.ShareOptions;
+import sfo.protocol.model.SmbModules;
+import sfo.protocol.model.SmbVariables;
 import sfo.protocol.plan.Resource.SmbServer;
 
 /**
  * Renders a group's smb.conf. The same server definition produces the same text on every host, except for the agent's
- * run directory.
+ * run directory, and for Previous Versions on a host that lacks the module.
  */
 public final class SmbConf {
-    /** Settings of a share that can't reach beyond it: no commands, no modules, no other paths. */
-    public static final Set<String> OPTIONS = Stream.concat(
-                    ShareOptions.ADDED_AFTER_FIRST_RELEASE.stream(),
-                    Stream.of(
-                            "access based share enum",
-                            "browseable",
-                            "case sensitive",
-                            "comment",
-                            "create mask",
-                            "directory mask",
-                            "force create mode",
-                            "force directory mode",
-                            "force group",
-                            "force user",
-                            "guest only",
-                            "hide dot files",
-                            "hide unreadable",
-                            "hosts deny",
-                            "inherit acls",
-                            "inherit owner",
-                            "inherit permissions",
-                            "invalid users",
-                            "level2 oplocks",
-                            "map acl inherit",
-                            "max connections",
-                            "oplocks",
-                            "read list",
-                            "smb encrypt",
-                            "store dos attributes",
-                            "strict locking",
-                            "valid users",
-                            "veto files",
-                            "write list"))
-            .collect(Collectors.toUnmodifiableSet());
+    /** The share that gives each user a share with the user's name. */
+    public static final String HOMES = "homes";
 
-    /** Names that mean something else than a share to Samba. */
-    public static final Set<String> RESERVED = Set.of("global", "homes", "printers", "ipc");
+    private static final Pattern RESERVED = Pattern.compile("(?i)globals?|printers|ipc\\$");
 
     private SmbConf() {}
 
@@ -74,7 +41,15 @@ public final class SmbConf {
      * @param folder the server's own folder, for what does not outlive it
      */
     public static String render(SmbServer server, Path folder) throws HostException {
+        return render(server, folder, InstalledModules.has(PreviousVersions.MODULE));
+    }
+
+    /** @param previousVersions whether its module is installed; Samba refuses a share with a missing module */
+    static String render(SmbServer server, Path folder, boolean previousVersions) throws HostException {
         ShareDirectories.distinct(server.shares());
+        for (Share share : server.shares()) {
+            check(share);
+        }
         StringBuilder out = new StringBuilder();
         out.append("# Made by simple-failover for group ").append(server.group());
         out.append("; changes are lost. See: sfo share\n[global]\n");
@@ -104,41 +79,88 @@ public final class SmbConf {
         global.put("log file", folder.resolve("smbd.log"));
         global.put("max log size", "4096");
         server.domain().map(DomainMember::settings).ifPresent(global::putAll);
+        global.putAll(serverWide(server.shares()));
         global.forEach((key, value) -> line(out, key, value));
+        if (previousVersions) {
+            out.append(PreviousVersions.renderGlobal(server.shares()));
+        }
         List<Share> sorted = server.shares().stream()
                 .sorted(Comparator.comparing(Share::name))
                 .toList();
         for (Share share : sorted) {
-            share(out, share, ShareDirectories.of(share, server.mounts()));
+            share(out, share, path(share, server.mounts()));
+            if (previousVersions) {
+                out.append(PreviousVersions.render(
+                        share, Objects.requireNonNull(server.mounts().get(share.volume()))));
+            }
         }
         return out.toString();
     }
 
-    private static void share(StringBuilder out, Share share, Path path) throws HostException {
-        if (RESERVED.contains(share.name().toLowerCase(Locale.ROOT))) {
+    /** Whether Samba takes a section of this name for something other than a share. It ignores spaces in "global". */
+    public static boolean isReserved(String name) {
+        return RESERVED.matcher(name.replace(" ", "")).matches();
+    }
+
+    private static void check(Share share) throws HostException {
+        if (isReserved(share.name())) {
             throw new HostException("share " + share.name() + ": this name is reserved by Samba; choose another name");
         }
+        if (share.guest() && isPerUser(share.name(), share.path())) {
+            throw new HostException(
+                    "share " + share.name()
+                            + ": guests have no directory of their own; remove --guest, or use another name and a path without variables");
+        }
+        SmbOptions.check(share);
+    }
+
+    /** Whether the share's directory or name depends on who connects. */
+    public static boolean isPerUser(String name, String path) {
+        return name.equalsIgnoreCase(HOMES) || !SmbVariables.in(path).isEmpty();
+    }
+
+    /** The options of shares that Samba reads from [global] only. */
+    private static Map<String, String> serverWide(List<Share> shares) throws HostException {
+        Map<String, String> settings = new TreeMap<>();
+        for (Share share : shares) {
+            for (String key : SmbOptions.SERVER_WIDE) {
+                String value = share.options().get(key);
+                String other = value == null ? null : settings.putIfAbsent(key, value);
+                if (other != null && !other.equalsIgnoreCase(value)) {
+                    throw new HostException("share " + share.name() + ", " + key + " = '" + value + "': expected '"
+                            + other + "', as on the group's other shares; this option applies to the whole server");
+                }
+            }
+        }
+        return settings;
+    }
+
+    private static String path(Share share, Map<String, String> mounts) throws HostException {
+        Path fixed = ShareDirectories.of(share, mounts);
+        String variable = share.path().isEmpty()
+                ? ""
+                : share.path().substring(share.directory().length());
+        String path = fixed + variable;
+        if (!SmbOptions.isOneLine(path)) {
+            throw new HostException(
+                    "share " + share.name() + ", path = '" + path + "': expected " + SmbOptions.ONE_LINE);
+        }
+        return path;
+    }
+
+    private static void share(StringBuilder out, Share share, String path) throws HostException {
         out.append("\n[").append(share.name()).append("]\n");
-        line(out, "path", ShareDirectories.plain(share, "path", path.toString()));
+        line(out, "path", path);
         line(out, "read only", share.readOnly() ? "yes" : "no");
         line(out, "guest ok", share.guest() ? "yes" : "no");
         if (!share.clients().isEmpty()) {
             line(out, "hosts allow", String.join(" ", ShareDirectories.clients(share)));
         }
-        for (Map.Entry<String, String> option : new TreeMap<>(share.options()).entrySet()) {
-            ShareDirectories.allowed(share, option.getKey(), OPTIONS);
-            String value = option.getValue();
-            line(
-                    out,
-                    option.getKey(),
-                    isAccounts(option.getKey(), value) ? value : ShareDirectories.plain(share, option.getKey(), value));
-        }
-    }
-
-    /** Names such as {@code @"CORP\domain users"} have what no other value may; a backslash at the end would take in the next line. */
-    public static boolean isAccounts(String key, String value) {
-        return key.matches("(in)?valid users|(read|write) list|force (user|group)")
-                && ShareDirectories.isPlain(value.replaceAll("\"|\\\\(?=[\\p{L}\\d_])", "-"));
+        new TreeMap<>(share.options()).forEach((key, value) -> {
+            if (!SmbOptions.SERVER_WIDE.contains(key) && !key.equals(SmbModules.PREVIOUS_VERSIONS)) {
+                line(out, key, value);
+            }
+        });
     }
 
     /** The folders that {@link #render} names on the volume. */
@@ -155,7 +177,7 @@ public final class SmbConf {
         RunFiles.write(server.file("smb.conf"), config);
     }
 
-    private static void line(StringBuilder out, String key, Object value) {
+    static void line(StringBuilder out, String key, Object value) {
         out.append("    ").append(key).append(" = ").append(value).append('\n');
     }
 

@@ -64,7 +64,7 @@ public final class SmbProbe {
         try (Smb2 smb = new Smb2(
                 server, PORT, (int) Math.max(1, Math.min(5000, call.left().toMillis())))) {
             for (Share share : shares) {
-                int status = smb.tree(SmbConf.netbiosName(group), share.name());
+                int status = smb.tree(SmbConf.netbiosName(group), nameToConnect(share));
                 if (lookUp && status == 0) {
                     status = smb.lookUp(NOBODY_HAS_IT);
                 }
@@ -75,6 +75,11 @@ public final class SmbProbe {
             shares.forEach(share -> said.putIfAbsent(share.name(), "no answer: " + e.getMessage()));
         }
         return said;
+    }
+
+    /** An anonymous client has no home share. Samba finds one for every Unix user, but only if [homes] is loaded. */
+    private static String nameToConnect(Share share) {
+        return share.name().equalsIgnoreCase(SmbConf.HOMES) ? "root" : share.name();
     }
 
     /** No controller can be asked for such an account before the interface opens. */

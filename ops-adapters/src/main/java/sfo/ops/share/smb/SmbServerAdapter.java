@@ -148,8 +148,8 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
     private boolean make(Server server, String config, List<Path> seen, Call call) throws HostException {
         String loaded = RunFiles.read(server.file(LOADED));
         String there = RunFiles.read(server.file(CONF));
-        Map<String, String> was = SmbConf.sections(loaded);
-        Map<String, String> wanted = SmbConf.sections(config);
+        Map<String, String> was = sections(loaded);
+        Map<String, String> wanted = sections(config);
         boolean inPlace = isWhole(server, loaded)
                 && wanted.getOrDefault("global", "").equals(was.get("global"))
                 && servers.hiddenFrom(server, seen).isEmpty();
@@ -162,7 +162,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         }
         call.progress().accept("updating the SMB shares of " + server.group() + " without a restart");
         Set<String> changed = new TreeSet<>();
-        for (Map<String, String> each : List.of(was, SmbConf.sections(there))) {
+        for (Map<String, String> each : List.of(was, sections(there))) {
             each.forEach((share, text) -> {
                 if (!text.equals(wanted.get(share))) {
                     changed.add(share);
@@ -177,13 +177,22 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         return true;
     }
 
+    /** The settings whose change makes clients reconnect. */
+    private static Map<String, String> sections(String config) {
+        Map<String, String> sections = SmbConf.sections(config);
+        sections.replaceAll((name, text) -> PreviousVersions.without(text));
+        return sections;
+    }
+
     /** @param changed shares whose clients have to connect again */
     private void reload(Server server, String config, Set<String> changed, Call call) throws HostException {
         String conf = server.file(CONF).toString();
         RunFiles.write(server.file(CONF), config);
         exec.tell(call, "smbcontrol", "-s", conf, "all", "reload-config");
-        for (String share : changed.size() > SINGLY ? Set.of("*") : changed) {
-            exec.tell(call, "smbcontrol", "-s", conf, "all", "close-share", share);
+        // Connections to [homes] have the names of their users.
+        boolean all = changed.size() > SINGLY || changed.stream().anyMatch(SmbConf.HOMES::equalsIgnoreCase);
+        for (String share : all ? Set.of("*") : changed) {
+            exec.tell(call, "smbcontrol", "-s", conf, "--", "all", "close-share", share);
         }
         RunFiles.write(server.file(LOADED), config);
     }

@@ -122,7 +122,7 @@ class ShareImporterTest {
         List<Import.Item> items = old("smb.conf");
         assertThat(found(items))
                 .extracting(Import.Found::name)
-                .containsExactlyInAnyOrder("docs", "open", "domain", "old docs");
+                .containsExactlyInAnyOrder("docs", "open", "domain", "old docs", "homes", "mine", "macro", "but-one");
         Import.Found docs = share(items, "/srv/docs");
         assertThat(docs.readOnly()).isFalse();
         assertThat(docs.guest()).isFalse();
@@ -136,9 +136,13 @@ class ShareImporterTest {
                         "0660",
                         "smb encrypt",
                         "required",
+                        "vfs objects",
+                        "recycle",
+                        "recycle:keeptree",
+                        "yes",
                         "valid users",
                         "@staff bob"));
-        assertThat(docs.lost()).containsExactly("recycle:keeptree = yes", "vfs objects = recycle");
+        assertThat(docs.lost()).isEmpty();
         assertThat(share(items, "/srv/domain").options()).containsEntry("valid users", "OFFICE\\bob");
         Import.Found open = share(items, "/srv/open");
         assertThat(open.guest()).isTrue();
@@ -146,14 +150,10 @@ class ShareImporterTest {
         assertThat(open.clients()).as("the global list still applies").isEqualTo(docs.clients());
 
         Map<String, String> why = skipped(items);
-        assertThat(why.get("[homes]")).contains("homes");
-        assertThat(why.get("[printers]")).contains("printers");
-        assertThat(why.get("[mine]")).contains("/srv/users/%U");
-        assertThat(why.get("[macro]")).contains("valid users", "%S");
-        assertThat(why.get("[but-one]")).contains("EXCEPT");
-        assertThat(why.get("[off]")).contains("an enabled share");
+        assertThat(why.get("printers")).contains("printers");
+        assertThat(why.get("off")).contains("an enabled share");
         assertThat(why.get("[global]")).contains("workgroup").doesNotContain("create mask");
-        assertThat(why).containsKey("unknown parameter \"colour\"");
+        assertThat(why).containsKey("[global] unknown parameter \"colour\"");
     }
 
     /** One that could not be served would keep out all others that are imported with it. */

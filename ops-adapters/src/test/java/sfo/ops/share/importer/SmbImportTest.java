@@ -61,8 +61,10 @@ class SmbImportTest {
             '' | include = %m.conf | %m.conf
             hosts allow = 10.0.0.1 | hosts allow = 10.0.0.2 | both [global] and the share
             hostname lookups = yes | hosts deny = .example.com | .example.com
-            vfs objects = acl_xattr | acl_xattr:Ignore System ACLs = true | Windows ACLs
-            vfs objects = recycle worm | '' | module worm
+            vfs objects = acl_tdb | acl_tdb:Ignore System ACLs = true | module acl_tdb
+            vfs objects = recycle readonly | '' | module readonly
+            '' | path = /s/%m | no variables other than
+            '' | force user = %U~public = yes | on a guest share
             exec = /bin/false | preexec close = yes | who may connect
             ntlm auth = disabled | '' | Kerberos
             root dir = /jail | '' | root directory
@@ -79,6 +81,12 @@ class SmbImportTest {
     @CsvSource(delimiter = '|', textBlock = """
             '' | guest ok = yes | becomes a guest
             vfs objects = acl_xattr | '' | Windows ACLs
+            vfs objects = zfsacl | '' | no longer enforced
+            vfs objects = shadow_copy2 | '' | Previous Versions
+            map to guest = bad user | path = /s/%U~public = yes | Guests can no longer connect
+            min protocol = NT1 | '' | SMB 1
+            security = ads~realm = X.EXAMPLE | '' | sfo domain join
+            vfs objects = recycle | recycle:repository = /trash | instead of /trash
             obey pam restrictions = yes | '' | PAM
             """)
     void reportsWhatChanges(String global, String own, String warning) throws Exception {
@@ -92,7 +100,7 @@ class SmbImportTest {
     void acceptsHarmlessSettings() throws Exception {
         assertThat(read(
                                 "map to guest = bad user~min protocol = SMB2~lock directory = /absent",
-                                "public = yes~vfs objects = fruit streams_xattr~preexec = /bin/true")
+                                "public = yes~vfs objects = fruit streams_xattr~postexec = /bin/true")
                         .share()
                         .warnings())
                 .isEmpty();
@@ -130,6 +138,21 @@ class SmbImportTest {
                         .share()
                         .options())
                 .isEqualTo(Map.of("valid users", "bob eve"));
+    }
+
+    @Test
+    void homesWithoutAPathAreExpectedUnderHome() throws Exception {
+        Import.Found homes = Imported.of(dir, "[homes]~valid users = %S").share();
+        assertThat(homes.path()).isEqualTo("/home/%S");
+        assertThat(homes.warnings()).singleElement().asString().contains("/home/USER");
+    }
+
+    @Test
+    void importsModulesWithTheirGlobalParameters() throws Exception {
+        assertThat(read("vfs objects = acl_xattr full_audit~ACL_xattr : IgnoreSystem ACLs = yes~fruit:model = x", "")
+                        .share()
+                        .options())
+                .isEqualTo(Map.of("vfs objects", "acl_xattr", "acl_xattr:ignore system acls", "yes"));
     }
 
     private Imported read(String global, String own) throws Exception {

@@ -46,7 +46,7 @@ class SmbConfTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"root preexec", "vfs objects", "path", "include", "sync always", "copy"})
+    @ValueSource(strings = {"root preexec", "shadow:snapdir", "path", "include", "sync always", "copy", "wide links"})
     void refusesAnOptionThatReachesBeyondTheShareByItsName(String option) {
         assertThatThrownBy(() -> SmbConf.render(server(share("Docs", 1, Map.of(option, "x"))), RUN))
                 .isInstanceOf(HostException.class)
@@ -55,7 +55,7 @@ class SmbConfTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"x\nroot preexec = id", "%m", "x\\", " x", "", "a;b"})
+    @ValueSource(strings = {"x\nroot preexec = id", "%m", "x\\", " x", "", "%$(HOME)", "a\rb"})
     void refusesAValueThatMeansMoreThanItself(String value) {
         assertThatThrownBy(() -> SmbConf.render(server(share("Docs", 1, Map.of("comment", value))), RUN))
                 .isInstanceOf(HostException.class)
@@ -67,7 +67,7 @@ class SmbConfTest {
     @Test
     void refusesWhatCantBeServed() {
         assertThatThrownBy(() -> SmbConf.render(server(share("homes", 1, Map.of())), RUN))
-                .hasMessageContaining("share homes: this name is reserved");
+                .hasMessageContaining("guests have no directory of their own");
         assertThatThrownBy(() -> SmbConf.render(server(share("docs", 1, Map.of()), share("DOCS", 2, Map.of())), RUN))
                 .hasMessageContaining("two shares are named");
         assertThatThrownBy(() -> SmbConf.render(server(share("a", 1, Map.of()), share("b", 1, Map.of())), RUN))
@@ -88,5 +88,59 @@ class SmbConfTest {
     })
     void theNetbiosNameIsStableAndNeverThatOfAnotherGroup(String group, String name) {
         assertThat(SmbConf.netbiosName(group)).isEqualTo(name).hasSizeLessThanOrEqualTo(15);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"global", "Glo bals", "IPC$", "printers"})
+    void refusesAReservedName(String name) {
+        assertThatThrownBy(() -> SmbConf.render(server(share(name, 1, Map.of())), RUN))
+                .hasMessageContaining("reserved");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            vfs objects | /tmp/evil.so | a list of these modules
+            vfs objects | recycle shell_snap | a list of these modules
+            recycle:repository | ../.sfo | inside the share
+            recycle:repository | /etc | inside the share
+            recycle:repository | "/etc" | inside the share
+            recycle:repository | %U | inside the share
+            recycle:repository | bin/%U/%U | inside the share
+            force user | %U | on a guest share
+            streams_xattr:prefix | security. | begins with user.
+            smb encrypt | requird | required, desired
+            fruit:time machine | yes | add fruit to the option 'vfs objects'
+            """)
+    void refusesAnUnsafeOrIneffectiveValue(String key, String value, String expected) {
+        assertThatThrownBy(() -> SmbConf.render(server(share("Docs", 1, Map.of(key, value))), RUN))
+                .hasMessageContaining(expected);
+    }
+
+    @Test
+    void aPathCannotJoinTheNextLine() {
+        Share share = new Share("a", Share.Protocol.SMB, "tank", "a\\", true, false, List.of(), 1, Map.of());
+        assertThatThrownBy(() -> SmbConf.render(server(share), RUN)).hasMessageContaining("backslash at the end");
+    }
+
+    @Test
+    void serverWideOptionsGoToTheGlobalSectionAndMustAgree() throws Exception {
+        Share mac = share("mac", 1, Map.of("vfs objects", "fruit", "fruit:model", "MacSamba"));
+        Share other = share("other", 2, Map.of("vfs objects", "fruit", "fruit:model", "Xserve"));
+
+        assertThat(SmbConf.sections(SmbConf.render(server(mac), RUN)).get("global"))
+                .contains("fruit:model = MacSamba");
+        assertThatThrownBy(() -> SmbConf.render(server(mac, other), RUN)).hasMessageContaining("the whole server");
+    }
+
+    @Test
+    void previousVersionsNeedTheirModuleAndChangeNothingElse() throws Exception {
+        String plain = SmbConf.render(server(share("a", 1, Map.of())), RUN, true);
+        SmbServer server = server(share("a", 1, Map.of("previous versions", "btrfs")));
+
+        assertThat(SmbConf.render(server, RUN, false)).isEqualTo(plain);
+        String shown = SmbConf.render(server, RUN, true);
+        assertThat(shown).contains("shadow_copy2");
+        assertThat(SmbConf.sections(shown).values().stream().map(PreviousVersions::without))
+                .containsExactlyElementsOf(SmbConf.sections(plain).values());
     }
 }
