@@ -119,7 +119,7 @@ abstract class SnapshotStories {
     }
 
     /** Until b has all that was written before now; the next snapshot is some seconds away. */
-    private void awaitSnapshot() throws IOException {
+    void awaitSnapshot() throws IOException {
         Instant now = Instant.now();
         sfo.await("b", "a snapshot of now", LIMIT, status -> {
             JsonNode since = Sfo.group(status).path("mirrors").path(0).path("since");

@@ -3,9 +3,13 @@ package sfo.it.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.util.List;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import sfo.agent.lab.Lab;
 import sfo.agent.lab.Sfo;
+import sfo.ops.api.Call;
+import sfo.ops.exec.Exec;
 import sfo.testing.LongTest;
 
 /** Replicated by snapshots: a subvolume of a btrfs. */
@@ -68,5 +72,53 @@ class SnapshotsIT extends SnapshotStories {
         assertThat(inside("b", "cat", "/srv/sfo/demo/photos/old")).isEqualTo("old\n");
         sfo.must("b", "cdp", "destroy", "demo/photos", "-y");
         assertThat(inside("b", "cat", POOL + "/photos/old")).isEqualTo("old\n");
+    }
+
+    @Test
+    @LongTest
+    void previousVersionsSurviveAFailover() throws Exception {
+        Sfo sfo = new Sfo(lab());
+        String file = "/srv/sfo/demo/tank/data/report";
+        inside("a", "sh", "-c", "echo first draft > " + file);
+        sfo.must(
+                "a",
+                "auto",
+                "create",
+                Lab.GROUP,
+                "yearly",
+                "--snap",
+                "--volume",
+                "tank",
+                "--at",
+                "0 3 1 1 *",
+                "--keep",
+                "2");
+        sfo.must("a", "auto", "run", "yearly");
+        Awaitility.await()
+                .atMost(Duration.ofMinutes(1))
+                .until(() -> smbclient("allinfo report").contains("@GMT"));
+        String version = smbclient("allinfo report")
+                .lines()
+                .filter(line -> line.startsWith("@GMT"))
+                .findFirst()
+                .orElseThrow();
+        inside("a", "sh", "-c", "echo second draft > " + file);
+        awaitSnapshot();
+
+        lab().cutPower("a");
+        sfo.must("b", "failover", Lab.GROUP, "--accept-loss", "--reason", "a lost its power");
+
+        Awaitility.await()
+                .atMost(Duration.ofMinutes(1))
+                .until(() -> smbclient("allinfo report").contains(version));
+        assertThat(smbclient("get " + version + "/report -")).contains("first draft");
+        assertThat(smbclient("get report -")).contains("second draft");
+    }
+
+    private String smbclient(String commands) throws Exception {
+        List<String> argv = List.of("smbclient", "-s", "/dev/null", "-N", "//" + Lab.ADDRESS + "/s", "-c", commands);
+        return new Exec()
+                .run(Call.within(Duration.ofSeconds(30)), lab().atClient(argv), "")
+                .out();
     }
 }

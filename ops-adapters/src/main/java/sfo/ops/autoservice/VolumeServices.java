@@ -2,6 +2,7 @@ package sfo.ops.autoservice;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -13,6 +14,8 @@ import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.ServiceRuns;
+import sfo.ops.api.ServiceRuns.Moved;
+import sfo.ops.api.ServiceRuns.Seen;
 import sfo.ops.exec.Exec;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.AutoService;
@@ -117,7 +120,10 @@ public final class VolumeServices implements ServiceRuns {
     @Override
     public void snapshot(String group, AutoService service, String name, Call call) throws HostException {
         gate.pass(group, service, call, tagged -> {
-            any(group, service).take(name, tagged);
+            Snapshots snapshots = any(group, service);
+            byte[] kind = service.kind().name().getBytes(StandardCharsets.UTF_8);
+            place.write(group, service.volume(), SnapServices.kindFile(service.name()), kind);
+            snapshots.take(name, tagged);
             return name;
         });
     }

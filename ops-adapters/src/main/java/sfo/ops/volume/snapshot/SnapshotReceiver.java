@@ -91,17 +91,27 @@ final class SnapshotReceiver implements AutoCloseable {
             volume.requireOwn(call());
             List<String> here = volume.snapshots(call());
             String token = volume.resumeToken(call());
-            from.say(((token.isEmpty() ? "" : SnapshotLink.TOKEN + token + " ") + String.join(" ", here)).strip());
+            from.say(((token.isEmpty() ? "" : SnapshotLink.TOKEN + token + " ") + VersionTransfer.SUPPORTED + " "
+                            + String.join(" ", here))
+                    .strip());
             String name = from.hear();
             if (name.startsWith(SnapshotLink.REST_OF)) {
                 name = name.substring(SnapshotLink.REST_OF.length());
-            } else if (!token.isEmpty()) {
-                volume.dropPart(call());
+            } else {
+                if (!token.isEmpty()) {
+                    volume.dropPart(call());
+                }
+                volume.versions().discardInterrupted(call());
             }
             if (name.startsWith(SnapshotLink.BACK_TO)) {
                 String common = name.substring(SnapshotLink.BACK_TO.length());
                 volume.backTo(common, call());
                 from.say(common);
+                name = from.hear();
+            }
+            if (name.equals(VersionTransfer.SUPPORTED)) {
+                volume.removeUnfinished(call());
+                VersionTransfer.receive(from, volume.versions(), SnapshotReceiver::call);
                 name = from.hear();
             }
             // by its age: clocks differ

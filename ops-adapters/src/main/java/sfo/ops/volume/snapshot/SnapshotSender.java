@@ -9,6 +9,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import sfo.ops.api.Call;
@@ -36,6 +37,7 @@ final class SnapshotSender {
     private final Duration every;
     private final long limit;
     private final Listener listener;
+    private final VersionTransfer versions;
     private final CountDownLatch ended = new CountDownLatch(1);
     private final ReentrantLock round = new ReentrantLock();
     private volatile @Nullable SnapshotLink link;
@@ -56,6 +58,7 @@ final class SnapshotSender {
         this.every = every;
         this.limit = limit;
         this.listener = listener;
+        this.versions = new VersionTransfer(volume);
     }
 
     /** @throws HostException unless the last snapshot of both sides is the same one */
@@ -150,13 +153,21 @@ final class SnapshotSender {
     private void send() throws HostException {
         boolean all;
         do {
-            all = connected(this::sendNext);
+            try {
+                all = connected(this::sendNext);
+            } catch (HostException e) {
+                if (!versions.abandon(e)) {
+                    throw e;
+                }
+                all = false;
+            }
         } while (!all && (ended.getCount() > 0 || last.isPresent()));
     }
 
     /** The rest of one that was cut off, or else one of now. */
     private boolean sendNext(SnapshotLink to) throws IOException, HostException {
-        List<String> there = names(to.hear());
+        String heard = to.hear();
+        List<String> there = names(heard);
         volume.finishThoseOf(there, call());
         Optional<SnapshotStore.Rest> rest = !there.isEmpty() && there.get(0).startsWith(SnapshotLink.TOKEN)
                 ? volume.rest(there.get(0).substring(SnapshotLink.TOKEN.length()), call())
@@ -172,13 +183,24 @@ final class SnapshotSender {
             need(to, common.get());
         }
         Instant when = RecordStamps.now();
+        Optional<String> base = common.filter(name -> heard.contains(VersionTransfer.SUPPORTED));
         if (common.isPresent() && volume.isAsIn(common.get(), call())) {
+            if (base.isPresent()) {
+                versions.send(to, base.get(), Optional.empty(), this::currentLimit, this::call);
+            }
             confirm(to, common.get(), when);
         } else {
             volume.removeUnfinished(call());
             String name = volume.take(there, call());
-            deliver(to, "", new SnapshotStore.Rest(name, when, volume.send(name, common)));
+            Optional<String> version = base.isPresent()
+                    ? versions.send(to, base.get(), Optional.of(name), this::currentLimit, this::call)
+                    : Optional.empty();
+            Streaming changes = version.isPresent()
+                    ? volume.versions().sendAfter(name, base.orElseThrow(), version.get())
+                    : volume.send(name, common);
+            deliver(to, "", new SnapshotStore.Rest(name, when, changes));
         }
+        versions.completed();
         listener.delivered(this, when);
         volume.removeOld(call());
         return true;
@@ -188,14 +210,20 @@ final class SnapshotSender {
         try (Streaming changes = snapshot.stream()) {
             to.say(how + snapshot.name());
             to.say(age(snapshot.taken()));
-            to.send(changes, () -> ended.getCount() > 0 ? limit : 0);
+            to.send(changes, this::currentLimit);
         }
         need(to, snapshot.name());
         volume.finish(snapshot.name(), call());
     }
 
+    private long currentLimit() {
+        return ended.getCount() > 0 ? limit : 0;
+    }
+
     private static List<String> names(String heard) {
-        return heard.isEmpty() ? List.of() : List.of(heard.split(" "));
+        return Stream.of(heard.split(" "))
+                .filter(name -> !name.isEmpty() && !name.equals(VersionTransfer.SUPPORTED))
+                .toList();
     }
 
     /** Nothing is missing there. */
@@ -209,7 +237,7 @@ final class SnapshotSender {
         return String.valueOf(Duration.between(when, RecordStamps.now()).toMillis());
     }
 
-    private static void need(SnapshotLink to, String name) throws IOException, HostException {
+    static void need(SnapshotLink to, String name) throws IOException, HostException {
         String arrived = to.hear();
         if (!arrived.equals(name)) {
             throw new IOException("the replica reported snapshot \"" + arrived + "\"; expected " + name);

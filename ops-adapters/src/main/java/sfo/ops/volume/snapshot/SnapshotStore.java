@@ -150,6 +150,9 @@ abstract class SnapshotStore {
         return 0;
     }
 
+    /** The snapshots of auto-snap, which are replicated too. */
+    abstract Versions versions();
+
     // --- a stream that was cut off, where the file system can go on with one
 
     /** Of a replica: says how far a stream came, of which it keeps that part; empty if it keeps none. */

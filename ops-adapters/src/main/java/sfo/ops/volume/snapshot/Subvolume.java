@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
+import sfo.ops.api.ServiceRuns.Seen;
 import sfo.ops.autoservice.SnapshotVolume;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
@@ -38,6 +39,7 @@ final class Subvolume extends SnapshotStore {
     private final Path path;
     private final Path folder;
     private final SubvolumeIdentity identity;
+    private final SubvolumeVersions versions;
 
     /** @param path of the subvolume that is written to, while this side is or was the primary */
     Subvolume(Exec exec, String group, Path path, SubvolumeIdentity identity) {
@@ -45,6 +47,12 @@ final class Subvolume extends SnapshotStore {
         this.exec = exec;
         this.path = path;
         this.folder = path.resolveSibling(".sfo").resolve(group).resolve(String.valueOf(path.getFileName()));
+        this.versions = new SubvolumeVersions(exec, path, folder);
+    }
+
+    @Override
+    Versions versions() {
+        return versions;
     }
 
     static List<Lack> lacks() {
@@ -220,6 +228,11 @@ final class Subvolume extends SnapshotStore {
 
     @Override
     void open(Call call) throws HostException {
+        makeWritable(call);
+        versions.restore();
+    }
+
+    private void makeWritable(Call call) throws HostException {
         if (exists(call)) {
             recordIdentity(call);
             return;
@@ -295,6 +308,7 @@ final class Subvolume extends SnapshotStore {
     @Override
     void snapshot(String name, Call call) throws HostException {
         requireOwn(call);
+        versions.updateAccessTimes();
         btrfs(
                 call,
                 "subvolume",
@@ -346,6 +360,9 @@ final class Subvolume extends SnapshotStore {
         }
         Optional<String> last = last(call);
         boolean known = last.isPresent() && isAsIn(last.get(), call);
+        if (!isTaken(call)) {
+            versions.store(call);
+        }
         if (known
                 && exec.run(call, "btrfs", "subvolume", "delete", path.toString())
                         .ok()) {
@@ -386,6 +403,7 @@ final class Subvolume extends SnapshotStore {
     @Override
     void close(String as, Call call) throws HostException {
         if (exists(call) && !isTaken(call)) {
+            versions.store(call);
             delete(path, call);
         }
     }
@@ -393,6 +411,7 @@ final class Subvolume extends SnapshotStore {
     /** With snapshots of auto-snap. */
     @Override
     void deleteAll(Call call) throws HostException {
+        versions.stopRestoring();
         if (!isTaken(call) && !isAdopted()) {
             Path nested = path.resolve(SnapshotVolume.FOLDER);
             if (Files.isDirectory(nested)) {
@@ -408,6 +427,7 @@ final class Subvolume extends SnapshotStore {
             for (String name : names(call)) {
                 delete(name, call);
             }
+            versions.deleteAll(call);
             removeFolder();
         }
         identity.delete();

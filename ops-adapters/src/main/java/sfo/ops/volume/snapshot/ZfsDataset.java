@@ -13,6 +13,7 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.ServiceRuns.Seen;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Streaming;
 import sfo.ops.volume.fs.Mounts;
@@ -22,8 +23,8 @@ import sfo.protocol.model.Reason;
 
 /**
  * A ZFS dataset that is replicated by snapshots. The same dataset serves as the replica (read-only and unmounted) and
- * as the writable primary. Its replication snapshots coexist with those of auto-snap and other tools, which stay on the
- * appliance that took them.
+ * as the writable primary. Its replication snapshots coexist with those of other tools, which stay on the appliance that
+ * took them.
  */
 final class ZfsDataset extends SnapshotStore {
     /** Says whose it is: {@code GROUP/VOLUME}. */
@@ -32,7 +33,7 @@ final class ZfsDataset extends SnapshotStore {
     /** Says whether it can be written to, or could when this appliance ended. {@code readonly} is anybody's to set. */
     private static final String WRITTEN = "sfo:written";
 
-    private static final String SNAPSHOT = "sfo-";
+    static final String SNAPSHOT = "sfo-";
     private static final String KEPT = ".kept-";
     /** How ZFS refuses what does not follow on what it has. */
     private static final Pattern CHANGED = Pattern.compile("has been modified|does not match incremental source");
@@ -197,6 +198,7 @@ final class ZfsDataset extends SnapshotStore {
         if (!exists(call)) {
             unmount(call); // somebody may have looked into the replica
             dropPart(call);
+            versions().discardInterrupted(call);
             Optional<String> last = last(call);
             if (last.isPresent() && isNewest(last.get(), call)) {
                 zfs.needFree(
@@ -365,7 +367,7 @@ final class ZfsDataset extends SnapshotStore {
     }
 
     /** Whoever took them, in that order; without those that are there only for what was kept. */
-    private List<String> all(String of, Call call) throws HostException {
+    List<String> all(String of, Call call) throws HostException {
         List<String> names = new ArrayList<>();
         for (String[] f : zfs.table(
                 2, call, "zfs", "list", "-H", "-r", "-d", "1", "-t", "snapshot", "-o", "name,defer_destroy", of)) {
@@ -472,6 +474,7 @@ final class ZfsDataset extends SnapshotStore {
     @Override
     void backTo(String name, Call call) throws HostException {
         super.backTo(name, call);
+        versions().discardInterrupted(call);
         zfs.needFree(call, "zfs", "rollback", at(name));
     }
 
@@ -481,11 +484,7 @@ final class ZfsDataset extends SnapshotStore {
      */
     @Override
     void receive(String name, Source stream, Call call) throws IOException, HostException {
-        if (exists(call)) {
-            throw new HostException(
-                    "dataset " + dataset
-                            + " contains local writes that a snapshot from the peer would overwrite; expected a replica; run: sfo cdp show");
-        }
+        requireReplica(call);
         Optional<String> last = last(call);
         List<String> words = new ArrayList<>(List.of("zfs", "receive", "-u"));
         if (last.isEmpty()) {
@@ -509,5 +508,18 @@ final class ZfsDataset extends SnapshotStore {
                             e)
                     : e;
         }
+    }
+
+    void requireReplica(Call call) throws HostException {
+        if (exists(call)) {
+            throw new HostException(
+                    "dataset " + dataset
+                            + " contains local writes that a snapshot from the peer would overwrite; expected a replica; run: sfo cdp show");
+        }
+    }
+
+    @Override
+    Versions versions() {
+        return new DatasetVersions(zfs, dataset, this);
     }
 }

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import sfo.it.harness.Appliance;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.fs.BtrfsVolume;
 import sfo.ops.volume.fs.FileSystems;
@@ -204,7 +205,7 @@ class BtrfsSnapshotsTest extends SnapshotMirrorContract {
     }
 
     @Test
-    void snapshotsOfAutoSnapStayWhereTheyWereTaken() throws Exception {
+    void otherSnapshotsStayWhereTheyWereTaken() throws Exception {
         BtrfsVolume services = new BtrfsVolume(exec, a.tank());
         services.take("nightly", call());
         a.release(FIRST);

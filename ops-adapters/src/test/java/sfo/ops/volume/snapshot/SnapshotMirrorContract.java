@@ -31,6 +31,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.CommandsContract;
 import sfo.ops.api.HostException;
+import sfo.ops.autoservice.SnapServices;
+import sfo.ops.autoservice.SnapshotVolume;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Authority;
 import sfo.ops.volume.Mirror;
@@ -39,10 +41,12 @@ import sfo.ops.volume.fs.BtrfsVolume;
 import sfo.ops.volume.fs.FileSystemMount;
 import sfo.ops.volume.fs.FileSystems;
 import sfo.ops.volume.fs.Mounts;
+import sfo.ops.volume.fs.PoolVolume;
 import sfo.ops.volume.fs.Zfs;
 import sfo.ops.volume.qemu.MirrorRig;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
+import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
@@ -403,6 +407,115 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         assertThat(b.pool.has("last-of-b", a.tank().resolve("last-of-b"))).isTrue();
         assertThat(b.state().sync()).isEqualTo(Sync.REPLICATING);
         assertThat(b.pool.others()).isEmpty();
+    }
+
+    private SnapshotVolume services(Appliance on) {
+        return on.volume
+                .dataset()
+                .<SnapshotVolume>map(dataset -> new PoolVolume(exec, zfs(on.pool), dataset, on.tank()))
+                .orElseGet(() -> new BtrfsVolume(exec, on.tank()));
+    }
+
+    /** Takes a snapshot as the service in its name would, and writes afterwards as the service's history does. */
+    private String autoSnap(Appliance on, String service, AutoService.Kind kind, int day) throws Exception {
+        Path record = on.tank().resolve(SnapServices.kindFile(service));
+        Files.createDirectories(record.getParent());
+        Files.writeString(record, kind.name());
+        String name = service + "-2026-03-0" + day + "T030000.000Z";
+        services(on).take(name, call());
+        on.write("after-" + day, 1);
+        return name;
+    }
+
+    private List<String> versions(Appliance on) throws HostException {
+        return on.mirror.of(GROUP, on.volume).versions().names(call());
+    }
+
+    @Test
+    void snapshotsOfAutoSnapFollowTheVolumeAndExpireOnBothSides() throws Exception {
+        String first = autoSnap(a, "nightly", AutoService.Kind.SNAP, 1);
+        String ofSync = autoSnap(a, "offsite", AutoService.Kind.SYNC, 2);
+        String second = autoSnap(a, "nightly", AutoService.Kind.SNAP, 3);
+        awaitSame("after-3");
+        assertThat(versions(b)).containsExactly(first, second);
+
+        services(a).remove(first, call());
+        services(a).remove(ofSync, call());
+        a.release(FIRST);
+        Target toA = a.mirror.openTarget(GROUP, a.volume, SECOND, true, call());
+        b.serve(SECOND);
+        b.mirror.mirrored().apply(new MirroredVolume(GROUP, b.volume, SECOND, toA), call());
+        Awaitility.await().until(() -> services(b).names(call()).contains(second));
+        assertThat(versions(b)).containsExactly(second);
+        services(b)
+                .folder(second)
+                .ifPresent(old ->
+                        assertThat(old.toFile().list()).contains("after-2").doesNotContain("after-3"));
+
+        String third = autoSnap(b, "nightly", AutoService.Kind.SNAP, 4);
+        services(b).remove(second, call());
+        b.release(SECOND);
+        b.mirror.openTarget(GROUP, b.volume, THIRD, true, call());
+        a.promote(THIRD);
+        Awaitility.await().until(() -> services(a).names(call()).contains(third));
+        assertThat(versions(a)).containsExactly(third);
+        assertThat(a.pool.others()).as("split-brain copies").isEmpty();
+        assertThat(b.pool.others()).isEmpty();
+
+        a.release(THIRD);
+        a.mirror.destroy(GROUP, a.volume, call());
+        b.mirror.destroy(GROUP, b.volume, call());
+        assertThat(a.tank()).doesNotExist();
+    }
+
+    /** Leaves b with a snapshot of auto-snap, but without the replication snapshot that follows it. */
+    private String cutOffAfterAutoSnap() throws Exception {
+        a.limit = 2 << 20;
+        a.restartAgent();
+        a.await(Role.PRIMARY, Sync.SOLO);
+        a.write("early", 1);
+        String version = autoSnap(a, "nightly", AutoService.Kind.SNAP, 1);
+        a.write("long", 12);
+        connect(a, b, FIRST);
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(30))
+                .until(() -> versions(b).contains(version));
+        a.limit = 0;
+        a.restartAgent();
+        a.await(Role.PRIMARY, Sync.SOLO);
+        return version;
+    }
+
+    @Test
+    void replicationContinuesAfterItWasCutOffBehindASnapshotOfAutoSnap() throws Exception {
+        String version = cutOffAfterAutoSnap();
+        link(a, b, FIRST);
+        awaitSame("long");
+        assertThat(versions(b)).containsExactly(version);
+    }
+
+    @Test
+    void aFailoverBehindASnapshotOfAutoSnapServesTheLastReplicationSnapshot() throws Exception {
+        assertThat(cutOffAfterAutoSnap()).isIn(versions(a));
+        b.promote(SECOND);
+        assertThat(b.tank().toFile().list()).contains("first").doesNotContain("early", "long");
+    }
+
+    @Test
+    void aSnapshotOfAutoSnapThatDoesNotFitOnTheReplicaDoesNotStopReplication() throws Exception {
+        a.restartAgent();
+        a.await(Role.PRIMARY, Sync.SOLO);
+        String small = autoSnap(a, "nightly", AutoService.Kind.SNAP, 1);
+        a.write("large", 30);
+        String large = autoSnap(a, "nightly", AutoService.Kind.SNAP, 2);
+        Files.delete(a.tank().resolve("large"));
+        b.pool.fill(16);
+
+        link(a, b, FIRST);
+        b.pool.free();
+        awaitSame("after-2");
+        assertThat(versions(b)).doesNotContain(large);
+        assertThat(versions(a)).containsExactly(small, large);
     }
 
     @Test

@@ -171,7 +171,7 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
     }
 
     @Test
-    void snapshotsOfAutoSnapStayWhereTheyWereTakenAndAreInNobodysWay() throws Exception {
+    void otherSnapshotsStayWhereTheyWereTakenAndAreInNobodysWay() throws Exception {
         String tank = a.volume.dataset().orElseThrow();
         PoolVolume services = new PoolVolume(exec, zfs(a.pool), tank, a.tank());
         services.take("nightly", call());
