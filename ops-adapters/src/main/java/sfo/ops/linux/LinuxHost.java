@@ -47,6 +47,7 @@ import sfo.ops.share.StartedAtBoot;
 import sfo.ops.share.nfs.KernelNfsAdapter;
 import sfo.ops.share.nfs.NfsServerAdapter;
 import sfo.ops.share.smb.DomainMember;
+import sfo.ops.share.smb.InstalledModules;
 import sfo.ops.share.smb.SmbServerAdapter;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.StorageNetwork;
@@ -69,6 +70,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Share;
+import sfo.protocol.model.SmbModules;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource;
 
@@ -247,6 +249,8 @@ public final class LinuxHost implements Host, AutoCloseable {
                 new Choice(Volume.XFS_PLUGIN, "volume", () -> Tools.lacks(Map.of("mkfs.xfs", "xfsprogs"))),
                 new Choice(Volume.BTRFS_TOOLS_PLUGIN, "volume", () -> Tools.lacks(Map.of("mkfs.btrfs", "btrfs-progs"))),
                 new Choice(KernelServer.NFS.plugin(), "share", kernelNfs::lacks),
+                new Choice(SmbModules.PLUGIN, "share", InstalledModules::lacks),
+                new Choice(SmbModules.PREVIOUS_VERSIONS_PLUGIN, "share", InstalledModules::lacks),
                 new Choice(Domain.PLUGIN, "share", DomainMember::lacks),
                 new Choice(KernelServer.ISCSI.plugin(), "target", kernelIscsi::lacks));
     }

@@ -166,12 +166,17 @@ public record AutoService(
 
     /** The name of the snapshot that it takes then. */
     public String snapshotAt(Instant at) {
-        return name + "-" + STAMP.format(at);
+        return snapshotPrefix() + STAMP.format(at);
+    }
+
+    /** For Previous Versions, Samba expects the date at the first "-20" in a snapshot's name. */
+    private String snapshotPrefix() {
+        return (kind == Kind.SNAP ? name.replace("-20", ".20") : name) + "-";
     }
 
     /** When it took the snapshot of that name; empty if another one did, whose name may begin as its own does. */
     public Optional<Instant> took(String snapshot) {
-        String prefix = name + "-";
+        String prefix = snapshot.startsWith(snapshotPrefix()) ? snapshotPrefix() : name + "-";
         try {
             return snapshot.startsWith(prefix)
                     ? Optional.of(STAMP.parse(snapshot.substring(prefix.length()), Instant::from))

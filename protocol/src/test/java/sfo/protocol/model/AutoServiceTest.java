@@ -175,4 +175,28 @@ class AutoServiceTest {
     void aGroupKeepsItsServicesWhateverElseOfItChanges(UnaryOperator<GroupDefinition> change) {
         assertThat(change.apply(BARE.withServices(List.of(SCRUB))).services()).containsExactly(SCRUB);
     }
+
+    @Test
+    void theDateOfASnapshotIsAtTheFirstDash20() {
+        AutoService snap = new AutoService(
+                "keep-20",
+                Kind.SNAP,
+                "tank",
+                "@daily",
+                "Asia/Tokyo",
+                new Retention(1, 0),
+                "",
+                "",
+                false,
+                Selection.NONE,
+                true,
+                AT);
+        Instant at = Instant.parse("2026-03-04T05:06:07.089Z");
+
+        assertThat(snap.snapshotAt(at)).isEqualTo("keep.20-2026-03-04T050607.089Z");
+        assertThat(snap.took(snap.snapshotAt(at))).contains(at);
+        assertThat(snap.took("keep-20-2026-03-04T050607.089Z"))
+                .as("as the first release named it")
+                .contains(at);
+    }
 }

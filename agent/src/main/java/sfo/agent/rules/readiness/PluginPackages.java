@@ -13,6 +13,7 @@ import sfo.protocol.model.Domain;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.KernelServer;
+import sfo.protocol.model.SmbModules;
 import sfo.protocol.model.Volume;
 
 /** The Debian packages of each plugin, and which of them must stay installed. */
@@ -68,6 +69,7 @@ public final class PluginPackages {
         add(all, "sg3-utils", Volume.RESERVATIONS_PLUGIN);
         add(all, "open-iscsi", Volume.SESSIONS_PLUGIN);
         add(all, "samba samba-common-bin", "SmbServer");
+        add(all, "samba-vfs-modules", SmbModules.PLUGIN, SmbModules.PREVIOUS_VERSIONS_PLUGIN);
         add(all, "winbind libnss-winbind samba-common-bin", Domain.PLUGIN);
         add(all, "nfs-ganesha nfs-ganesha-vfs rpcbind dbus-daemon dbus-bin libnfs-utils", "NfsServer");
         add(all, "nfs-kernel-server rpcbind libnfs-utils", KernelServer.NFS.plugin());

@@ -21,6 +21,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.ShareOptions;
+import sfo.protocol.model.SmbModules;
 import sfo.protocol.model.Volume;
 
 /** Decides which plugins a group needs, and reports what is missing on an appliance with a single install command. */
@@ -34,7 +35,8 @@ public final class Prerequisites {
     private static final Pattern INSTALLABLE = Pattern.compile("(.*): " + INSTALL + "([a-z0-9+. -]+?)( \\(.*\\))?");
 
     /** A failover can succeed without these. */
-    private static final Set<String> OPTIONAL = Set.of(AutoService.COPYING, Volume.RESERVATIONS_PLUGIN);
+    private static final Set<String> OPTIONAL =
+            Set.of(AutoService.COPYING, Volume.RESERVATIONS_PLUGIN, SmbModules.PREVIOUS_VERSIONS_PLUGIN);
 
     private Prerequisites() {}
 
@@ -55,6 +57,8 @@ public final class Prerequisites {
             case Volume.XFS_PLUGIN -> hasVolume(group, v -> v.fileSystem() == Volume.FileSystem.XFS);
             case Volume.BTRFS_TOOLS_PLUGIN -> hasVolume(group, v -> v.fileSystem() == Volume.FileSystem.BTRFS);
             case "SmbServer" -> hasShare(group, Share.Protocol.SMB);
+            case SmbModules.PLUGIN -> SmbModules.neededBy(group);
+            case SmbModules.PREVIOUS_VERSIONS_PLUGIN -> SmbModules.showsPreviousVersions(group);
             case "NfsServer" ->
                 hasShare(group, Share.Protocol.NFS) && !group.byKernel().contains(KernelServer.NFS);
             case "AnsweringShares" -> !group.shares().isEmpty();

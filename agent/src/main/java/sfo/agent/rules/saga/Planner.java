@@ -18,6 +18,7 @@ import sfo.protocol.model.Mac;
 import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.ResourceNames;
 import sfo.protocol.model.Share;
+import sfo.protocol.model.SmbModules;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Phase;
@@ -197,7 +198,7 @@ public final class Planner {
         String state = state(in.group(), volume -> mountPoint(in, volume));
         Map<String, String> mounts = new TreeMap<>(in.mountPoints());
         List<String> answering = new ArrayList<>();
-        List<Share> smb = of(in, Share.Protocol.SMB);
+        List<Share> smb = SmbModules.withPreviousVersions(in.group(), of(in, Share.Protocol.SMB));
         List<Share> nfs = of(in, Share.Protocol.NFS);
         String address = in.group().interfaces().get(0).addresses().get(0).host();
         // each is asked as soon as it runs: the client that asks takes as long as the other server to start

@@ -1,0 +1,66 @@
+package sfo.agent.rules.readiness;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import sfo.agent.rules.Sample;
+import sfo.protocol.control.Views.PluginView;
+import sfo.protocol.control.Views.SurveyView;
+import sfo.protocol.model.AutoService;
+import sfo.protocol.model.Feature;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Share;
+import sfo.protocol.model.SmbModules;
+import sfo.protocol.model.Volume;
+
+class SmbModulePrerequisitesTest {
+    private static final List<String> LACKS = List.of("Samba's VFS modules: apt-get install samba-vfs-modules");
+    private static final SurveyView WITHOUT_MODULES = new SurveyView(
+            "b",
+            List.of(),
+            List.of(
+                    new PluginView(SmbModules.PLUGIN, "share", "", false, LACKS),
+                    new PluginView(SmbModules.PREVIOUS_VERSIONS_PLUGIN, "share", "", false, LACKS)),
+            false,
+            List.of("a"),
+            List.of(),
+            Feature.supported());
+
+    @ParameterizedTest
+    @CsvSource({
+        "EXT4, comment, x, ''",
+        "EXT4, vfs objects, recycle, BLOCKS",
+        "BTRFS, comment, x, WARNS",
+        "ZFS, comment, x, WARNS",
+        "BTRFS, previous versions, no, ''"
+    })
+    void aVolumeWithASnapshotService(Volume.FileSystem fileSystem, String key, String value, String weight) {
+        GroupDefinition group = Sample.group()
+                .withVolumes(List.of(Sample.on(fileSystem, Sample.volume("tank"))))
+                .withShares(List.of(new Share(
+                        "docs", Share.Protocol.SMB, "tank", "", false, false, List.of(), 1, Map.of(key, value))))
+                .withServices(List.of(new AutoService(
+                        "nightly",
+                        AutoService.Kind.SNAP,
+                        "tank",
+                        "@daily",
+                        "UTC",
+                        new AutoService.Retention(1, 0),
+                        "",
+                        "",
+                        false,
+                        AutoService.Selection.NONE,
+                        true,
+                        Sample.NOON)));
+
+        assertThat(Prerequisites.toFailOver(group, WITHOUT_MODULES, "a"))
+                .extracting(reason -> reason.weight() + " " + reason.mend())
+                .isEqualTo(
+                        weight.isEmpty()
+                                ? List.of()
+                                : List.of(weight + " on b, run: apt-get install samba-vfs-modules"));
+    }
+}
