@@ -68,7 +68,7 @@ final class ShareCommands extends CommandGroup {
         }
 
         final List<Share> named(GroupDefinition definition) {
-            Names.share(name);
+            Names.smbShare(name);
             List<Share> named = definition.shares().stream()
                     .filter(s -> s.name().equals(name))
                     .toList();
@@ -134,7 +134,11 @@ final class ShareCommands extends CommandGroup {
         @Override
         Answer run() {
             Names.name("group", group);
-            Names.share(name);
+            if (nfs) {
+                Names.share(name);
+            } else {
+                Names.smbShare(name);
+            }
             List<String> allowed = normalizedClients(clients);
             GroupDefinition definition = known(group);
             Share.Protocol protocol = protocol(List.of());

@@ -127,7 +127,8 @@ final class ShareImport extends Subcommand {
     /** Where the volume is not mounted, nobody can know. */
     private boolean isThere(Requests.NewShare share) {
         Path mounted = operations().volumes().mountPoint(group, share.volume());
-        return !Files.isDirectory(mounted) || Files.isDirectory(mounted.resolve(share.path()));
+        return !Files.isDirectory(mounted)
+                || Files.isDirectory(mounted.resolve(share.as(1).directory()));
     }
 
     @Override

@@ -59,7 +59,7 @@ class ImportRulesTest {
             SMB | x          | /var/x     | --root /var=VOLUME
             SMB | x          | /tank      | --root /tank=tank:data
             SMB | DOCS       | /srv/x     | no other SMB share
-            SMB | My Docs    | /srv/x     | 1 to 80 letters
+            SMB | My/Docs    | /srv/x     | an SMB share name
             NFS |            | /srv/home  | no other NFS share
             SMB | x          | /srv/gone  | directory gone of volume tank
             """)
