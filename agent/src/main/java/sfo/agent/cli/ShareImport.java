@@ -155,7 +155,8 @@ final class ShareImport extends Subcommand {
     /** Assumed where the volume is not mounted. */
     private boolean exists(Requests.NewShare share) {
         Path mounted = operations().volumes().mountPoint(group, share.volume());
-        return !Files.isDirectory(mounted) || Files.isDirectory(mounted.resolve(share.path()));
+        return !Files.isDirectory(mounted)
+                || Files.isDirectory(mounted.resolve(share.as(1).directory()));
     }
 
     @Override
