@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import sfo.agent.cli.render.ShareAccess;
@@ -35,7 +36,7 @@ final class ShareCommands extends CommandGroup {
         @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
         String group = "";
 
-        @Parameters(index = "1", paramLabel = "NAME", description = "The SMB share name or NFS pseudo path.")
+        @Parameters(index = "1", paramLabel = "NAME", description = "The name of the SMB share or NFS export.")
         String name = "";
 
         @Option(names = "--smb", description = "Select the SMB protocol.")
@@ -67,6 +68,19 @@ final class ShareCommands extends CommandGroup {
             });
         }
 
+        /** Reports a malformed client before the agent is contacted. */
+        final void checkSyntax(List<String> clients) {
+            var unused = smb ? normalizedClients(clients) : NfsArguments.rules(clients);
+        }
+
+        /** The share's list of clients. For NFS, the rules are put into {@code options}. */
+        static List<String> clients(
+                Share.Protocol protocol, List<String> arguments, boolean readOnly, Map<String, String> options) {
+            return protocol == Share.Protocol.NFS
+                    ? NfsArguments.clients(arguments, readOnly, options)
+                    : normalizedClients(arguments);
+        }
+
         final List<Share> named(GroupDefinition definition) {
             Names.share(name);
             List<Share> named = definition.shares().stream()
@@ -95,7 +109,8 @@ final class ShareCommands extends CommandGroup {
                 "",
                 "Examples:",
                 "  sfo share create g1 docs --smb --volume tank --path docs",
-                "  sfo share create g1 build --nfs --volume tank --path build --client 10.77.0.0/24 --read-only"
+                "  sfo share create g1 build --nfs --volume tank --path build --client 10.77.0.0/24 --read-only",
+                "  sfo share create g1 vm --nfs --path vm --mount-path /srv/vm --client '10.0.0.5(rw,no_root_squash)'"
             })
     static final class Create extends OnShare {
         @Option(
@@ -119,11 +134,16 @@ final class ShareCommands extends CommandGroup {
 
         @Option(
                 names = "--client",
-                paramLabel = "ADDRESS|NET/PREFIX",
+                paramLabel = "CLIENT",
                 description =
-                        "Allow access only from this address or network. PREFIX is a prefix length or a dotted netmask."
-                                + " Can be repeated. Default: all clients.")
+                        "Allow access only from this client: an address or a network (NET/PREFIX or NET/NETMASK). For NFS, also a host name, a wildcard, an"
+                                + " @netgroup or *, optionally with its own rights: CLIENT(OPTION,...). Options: rw, ro, none,"
+                                + " root_squash, no_root_squash, all_squash, anonuid=ID, anongid=ID, secure, insecure, vers=3,"
+                                + " vers=4. Can be repeated. Default: all clients.")
         List<String> clients = new ArrayList<>();
+
+        @Mixin
+        NfsArguments export = new NfsArguments();
 
         @Option(
                 names = "--option",
@@ -135,10 +155,14 @@ final class ShareCommands extends CommandGroup {
         Answer run() {
             Names.name("group", group);
             Names.share(name);
-            List<String> allowed = normalizedClients(clients);
+            checkSyntax(clients);
             GroupDefinition definition = known(group);
             Share.Protocol protocol = protocol(List.of());
             String chosen = volume(volume, definition);
+            Map<String, String> derived = export.paths(protocol, name);
+            List<String> allowed = clients(protocol, clients, readOnly, derived);
+            derived.values().removeIf(String::isEmpty);
+            options.putAll(derived);
             Requests.NewShare share =
                     new Requests.NewShare(name, protocol, chosen, path, readOnly, guest, allowed, options);
             // the rules of a share, applied before anything is sent
@@ -186,7 +210,7 @@ final class ShareCommands extends CommandGroup {
                 share.protocol().name().toLowerCase(Locale.ROOT),
                 share.volume(),
                 share.path().isEmpty() ? "data" : share.path(),
-                (share.readOnly() ? "read" : "read-write") + (share.guest() ? ",guest" : ""),
+                ShareAccess.rights(share),
                 ShareAccess.describe(share));
     }
 
@@ -198,6 +222,7 @@ final class ShareCommands extends CommandGroup {
                 "Examples:",
                 "  sfo share set g1 docs --read-only",
                 "  sfo share set g1 docs --read-write --client 10.77.0.0/24 --client 10.78.0.5",
+                "  sfo share set g1 vm --client '10.0.0.5(rw)' --client '*.example.com(ro)'",
                 "  sfo share set g1 docs --everyone"
             })
     static final class SetVerb extends OnShare {
@@ -216,12 +241,17 @@ final class ShareCommands extends CommandGroup {
 
         @Option(
                 names = "--client",
-                paramLabel = "ADDRESS|NET/PREFIX",
+                paramLabel = "CLIENT",
                 description =
-                        "Replace the list of allowed addresses and networks. PREFIX is a prefix length or a dotted"
-                                + " netmask. Can be repeated.")
+                        "Replace the list of allowed clients. CLIENT is an address or a network (NET/PREFIX or NET/NETMASK). For NFS, also a host name, a wildcard, an"
+                                + " @netgroup or *, optionally with its own rights: CLIENT(OPTION,...). Options: rw, ro, none,"
+                                + " root_squash, no_root_squash, all_squash, anonuid=ID, anongid=ID, secure, insecure, vers=3,"
+                                + " vers=4. Can be repeated.")
         @Nullable
         List<String> clients;
+
+        @Mixin
+        NfsArguments export = new NfsArguments();
 
         @Option(names = "--everyone", description = "Allow access from all clients.")
         boolean everyone;
@@ -239,14 +269,20 @@ final class ShareCommands extends CommandGroup {
                         "--read-only cannot be combined with --read-write, nor --client with --everyone");
             }
             Optional<Boolean> only = readOnly || readWrite ? Optional.of(readOnly) : Optional.empty();
-            Optional<List<String>> allowed = everyone
-                    ? Optional.of(List.of())
-                    : Optional.ofNullable(clients).map(Subcommand::normalizedClients);
-            if (only.isEmpty() && allowed.isEmpty() && guest == null && options.isEmpty()) {
+            Optional<List<String>> given = everyone ? Optional.of(List.of()) : Optional.ofNullable(clients);
+            given.ifPresent(this::checkSyntax);
+            if (only.isEmpty() && given.isEmpty() && guest == null && options.isEmpty() && export.isEmpty()) {
                 throw new Session.Usage("nothing to change: expected --read-only, --read-write, --guest, --no-guest,"
-                        + " --client, --everyone or --option");
+                        + " --client, --everyone, --mount-path or --option");
             }
-            Share.Protocol protocol = protocol(named(known(group)));
+            List<Share> named = named(known(group));
+            Share.Protocol protocol = protocol(named);
+            Optional<Share> before =
+                    named.stream().filter(share -> share.protocol() == protocol).findFirst();
+            boolean staysReadOnly = only.or(() -> before.map(Share::readOnly)).orElse(false);
+            Map<String, String> derived = export.paths(protocol, name);
+            Optional<List<String>> allowed = given.map(list -> clients(protocol, list, staysReadOnly, derived));
+            options.putAll(derived);
             return session()
                     .await(operations()
                             .shares()

@@ -2,13 +2,20 @@ package sfo.agent.cli.render;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import sfo.protocol.model.NfsClient;
+import sfo.protocol.model.NfsExport;
 import sfo.protocol.model.Share;
 
-/** The CLIENTS column of share tables: who may connect, then one line for each option that changes their rights. */
+/** The ACCESS and CLIENTS columns of share tables. */
 public final class ShareAccess {
+    /** The options that change who can connect, or what a client can see or do. */
     private static final List<String> SHOWN = List.of(
             "valid users",
             "invalid users",
+            "admin users",
             "read list",
             "write list",
             "force user",
@@ -18,18 +25,66 @@ public final class ShareAccess {
             "follow symlinks",
             "dont descend",
             "veto files",
-            "Squash");
+            "vfs objects",
+            "previous versions",
+            NfsClient.SQUASH,
+            NfsClient.ANON_UID,
+            NfsClient.ANON_GID,
+            NfsClient.SECURE,
+            "Manage_Gids",
+            NfsClient.VERSIONS);
+
+    private static final String NOBODY = "65534";
 
     private ShareAccess() {}
 
+    /** Whether clients can write, or by what that depends. */
+    public static String rights(Share share) {
+        String rights = share.readOnly() ? "read" : "read-write";
+        if (share.protocol() == Share.Protocol.NFS) {
+            Set<String> granted = NfsExport.of(share).rules().stream()
+                    .filter(rule -> !rule.denies())
+                    .map(rule -> rule.settings().getOrDefault(NfsClient.ACCESS, ""))
+                    .collect(Collectors.toSet());
+            rights = granted.size() > 1 ? "per-client" : granted.contains("RO") ? "read" : rights;
+        } else if (share.options().containsKey(share.readOnly() ? "write list" : "read list")) {
+            rights = "per-user";
+        }
+        return rights + (share.guest() ? ",guest" : "");
+    }
+
+    /** Who may connect, then one line for each option that changes their rights, then any mount paths but /NAME. */
     public static String describe(Share share) {
-        List<String> lines = new ArrayList<>(List.of(addresses(share)));
+        Optional<NfsExport> export =
+                share.protocol() == Share.Protocol.NFS ? Optional.of(NfsExport.of(share)) : Optional.empty();
+        List<NfsClient> rules = export.map(NfsExport::rules).orElse(List.of());
+        List<String> lines = new ArrayList<>();
+        if (rules.isEmpty()) {
+            lines.add(addresses(share));
+        }
+        rules.forEach(rule -> lines.add(rule.toString()));
         for (String key : SHOWN) {
-            if (share.options().containsKey(key)) {
-                lines.add(key + " = " + share.options().get(key));
+            String value = share.options().get(key);
+            boolean usual = key.startsWith("Anonymous_") && NOBODY.equals(value);
+            boolean overridden = !rules.isEmpty()
+                    && rules.stream().allMatch(rule -> rule.settings().containsKey(key));
+            if (value != null && !usual && !overridden) {
+                lines.add(key + " = " + value);
             }
         }
+        export.ifPresent(nfs -> lines.addAll(mountPaths(nfs)));
         return String.join("\n", lines);
+    }
+
+    private static List<String> mountPaths(NfsExport export) {
+        List<String> paths = export.paths();
+        if (paths.size() > 1
+                || NfsExport.NO_PATH.equals(export.share().options().get(NfsExport.MOUNT_PATH_V4))) {
+            return List.of(
+                    "NFSv3 mount: " + paths.get(0),
+                    "NFSv4 mount: " + export.v4Path().orElse(NfsExport.NO_PATH));
+        }
+        return paths.get(0).equals("/" + export.share().name()) ? List.of() : List.of("mount: " + paths.get(0));
     }
 
     private static String addresses(Share share) {

@@ -1,27 +1,42 @@
 package sfo.ops.share.nfs;
 
+import java.nio.file.FileSystems;
 import java.nio.file.Path;
+import java.nio.file.PathMatcher;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import sfo.ops.api.HostException;
 import sfo.ops.server.MountTable;
 import sfo.ops.server.ShareDirectories;
+import sfo.ops.share.nfs.NameService.Host;
+import sfo.protocol.model.Cidr;
+import sfo.protocol.model.NfsClient;
+import sfo.protocol.model.NfsExport;
+import sfo.protocol.model.NfsExports;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Resource.NfsServer;
 
 /**
- * The exports of the kernel NFS server as text. Each line holds a share's name, its directory and its access rules in
- * exports(5) syntax. The text is the same on every host, except for the mount points of the volumes.
+ * The exports of the kernel NFS server as text. Each line holds a mount path without its leading slash, a directory
+ * and its access rules in exports(5) syntax. The text is the same on every host, except for the mount points of the volumes.
  */
 public record KernelExports(List<Export> all) {
     record Export(String name, String folder, String grants) {
         private String line() {
             return name + "\t" + folder + "\t" + grants + "\n";
+        }
+
+        /** As exportfs writes it. */
+        private String escaped() {
+            return name.replace(" ", "\\040");
         }
     }
 
@@ -33,16 +48,43 @@ public record KernelExports(List<Export> all) {
 
     static final String ROOT = "/run/exported";
 
+    /** Added to a share's ID for the fsid of its second mount path. */
+    private static final int SECOND_FSID = 65536;
+
+    /** The exports as if no host name or netgroup had an address. */
     public static KernelExports of(NfsServer server) throws HostException {
-        ShareDirectories.distinct(server.shares());
-        List<Export> all = new ArrayList<>();
-        for (Share share : server.shares().stream()
-                .sorted(Comparator.comparing(Share::name))
-                .toList()) {
-            Path folder = ShareDirectories.of(share, server.mounts());
-            all.add(new Export(share.name(), ShareDirectories.plain(share, "path", folder.toString()), grants(share)));
+        return of(server, Map.of());
+    }
+
+    /**
+     * The kernel has one tree of exports for both NFS versions, and NFSv4 paths start at the export with fsid=0. A share
+     * is exported a second time if its NFSv4 path leads to another place in that tree than its NFSv3 path.
+     */
+    static KernelExports of(NfsServer server, Map<String, List<Host>> addresses) throws HostException {
+        List<NfsExport> exports = NfsConf.checked(server, true);
+        Optional<NfsExport> root = exports.stream()
+                .filter(export -> export.v4Path().equals(Optional.of("/")))
+                .findFirst();
+        String base = root.map(export -> export.paths().get(0)).orElse("/");
+        Map<String, Export> all = new TreeMap<>();
+        for (NfsExport export : exports) {
+            Share share = export.share();
+            String folder = ShareDirectories.plain(
+                    share, "path", ShareDirectories.of(share, server.mounts()).toString());
+            Map<String, Integer> fsids = new LinkedHashMap<>();
+            fsids.put(export.paths().get(0), root.equals(Optional.of(export)) ? 0 : share.id());
+            export.v4Path()
+                    .ifPresent(path -> fsids.putIfAbsent(Path.of(base, path).toString(), SECOND_FSID + share.id()));
+            for (Map.Entry<String, Integer> place : fsids.entrySet()) {
+                String name = place.getKey().substring(1);
+                if (all.put(name, new Export(name, folder, grants(export, place.getValue(), addresses))) != null) {
+                    throw new HostException(
+                            "share " + share.name() + ": the kernel NFS server would export two shares at "
+                                    + place.getKey() + "; choose another mount path");
+                }
+            }
         }
-        return new KernelExports(List.copyOf(all));
+        return new KernelExports(List.copyOf(all.values()));
     }
 
     /** @param text as {@link #text} says it */
@@ -60,19 +102,20 @@ public record KernelExports(List<Export> all) {
     /** For /etc/exports. */
     String exports() {
         return all.stream()
-                .map(export -> "/" + export.name + " " + export.grants + "\n")
+                .map(export -> "/" + export.escaped() + " " + export.grants + "\n")
                 .collect(Collectors.joining());
     }
 
     /** Names that it says it exports, sorted. */
     String names() {
-        return all.stream().map(Export::name).sorted().collect(Collectors.joining(" "));
+        return all.stream().map(Export::escaped).sorted().collect(Collectors.joining(" "));
     }
 
     /** A table of mounts by which those appear that {@code before} does not have. */
     String binds(KernelExports before) {
         return minus(before)
-                .map(export -> MountTable.escape(export.folder) + " " + at(export) + " none bind,X-mount.mkdir 0 0\n")
+                .map(export -> MountTable.escape(export.folder) + " " + MountTable.escape(at(export))
+                        + " none bind,X-mount.mkdir 0 0\n")
                 .collect(Collectors.joining());
     }
 
@@ -85,28 +128,90 @@ public record KernelExports(List<Export> all) {
         return ROOT + "/" + export.name;
     }
 
-    private java.util.stream.Stream<Export> minus(KernelExports others) {
+    private Stream<Export> minus(KernelExports others) {
         Map<String, String> there = new TreeMap<>();
-        others.all.forEach(other -> there.put(other.name, other.folder));
-        return all.stream().filter(export -> !export.folder.equals(there.get(export.name)));
+        others.bound().forEach(other -> there.put(other.name, other.folder));
+        return bound().filter(export -> !export.folder.equals(there.get(export.name)));
     }
 
-    private static String grants(Share share) throws HostException {
-        List<String> words = new ArrayList<>(List.of("sync", "no_subtree_check", "fsid=" + share.id()));
-        words.add("insecure");
-        words.add("root_squash");
-        for (Map.Entry<String, String> option : new TreeMap<>(share.options()).entrySet()) {
+    /** The exports that need a bind mount. The others are subdirectories of these. */
+    private Stream<Export> bound() {
+        Set<String> paths = all.stream().map(export -> "/" + export.name).collect(Collectors.toSet());
+        return all.stream()
+                .filter(export ->
+                        NfsExports.ancestors("/" + export.name).stream().noneMatch(paths::contains));
+    }
+
+    private static String grants(NfsExport export, int fsid, Map<String, List<Host>> addresses) throws HostException {
+        Share share = export.share();
+        // Only the agent's probe connects from the loopback address of the group's network namespace.
+        String probe = "127.0.0.1" + rights(share, fsid, Map.of(NfsClient.ACCESS, "RO"));
+        if (export.rules().isEmpty()) {
+            String rights = rights(share, fsid, Map.of(NfsClient.ACCESS, share.readOnly() ? "RO" : "RW"));
+            return share.clients().isEmpty()
+                    ? "*" + rights
+                    : ShareDirectories.clients(share).stream()
+                                    .map(client -> client + rights + " ")
+                                    .collect(Collectors.joining())
+                            + probe;
+        }
+        StringBuilder grants = new StringBuilder(probe);
+        for (NfsClient rule : unshadowed(export.rules(), addresses)) {
+            grants.append(' ').append(rule.host()).append(rights(share, fsid, rule.settings()));
+        }
+        return grants.toString();
+    }
+
+    /**
+     * The rules with addresses in place of names, and without those that an earlier rule covers. The kernel prefers a
+     * single host to a network or wildcard wherever it stands, but the first matching rule must apply.
+     */
+    private static List<NfsClient> unshadowed(List<NfsClient> rules, Map<String, List<Host>> addresses) {
+        List<NfsClient> kept = new ArrayList<>();
+        List<Cidr> covered = new ArrayList<>(List.of(Cidr.parse("127.0.0.1/32")));
+        List<PathMatcher> wildcards = new ArrayList<>();
+        for (NfsClient rule : rules) {
+            List<NfsClient> resolved = !rule.needsLookup()
+                    ? List.of(rule)
+                    : addresses.getOrDefault(rule.host(), List.of()).stream()
+                            .filter(host -> wildcards.stream()
+                                    .noneMatch(wildcard -> wildcard.matches(Path.of(host.name()))
+                                            || wildcard.matches(
+                                                    Path.of(host.name().toLowerCase(Locale.ROOT)))))
+                            .map(host -> new NfsClient(host.address(), rule.settings()))
+                            .toList();
+            for (NfsClient one : resolved) {
+                Optional<Cidr> network = one.network();
+                if (network.isEmpty() || covered.stream().noneMatch(earlier -> earlier.contains(network.get()))) {
+                    kept.add(one);
+                    network.ifPresent(covered::add);
+                }
+            }
+            if (rule.kind() == NfsClient.Kind.WILDCARD) {
+                wildcards.add(FileSystems.getDefault().getPathMatcher("glob:" + rule.host()));
+            } else if (rule.kind() == NfsClient.Kind.EVERYONE) {
+                break;
+            }
+        }
+        return kept;
+    }
+
+    /** The share's options, overridden by a rule's settings. */
+    private static String rights(Share share, int fsid, Map<String, String> settings) throws HostException {
+        Map<String, String> options = new TreeMap<>(share.options());
+        options.keySet().removeAll(NfsExport.OPTIONS);
+        new TreeMap<>(settings).forEach((key, value) -> {
+            if (!key.equals(NfsClient.ACCESS)) {
+                options.put(key, value);
+            }
+        });
+        String access = "RW".equals(settings.get(NfsClient.ACCESS)) ? "rw" : "ro";
+        List<String> words =
+                new ArrayList<>(List.of(access, "sync", "no_subtree_check", "fsid=" + fsid, "insecure", "root_squash"));
+        for (Map.Entry<String, String> option : options.entrySet()) {
             set(share, option.getKey(), option.getValue(), words);
         }
-        String rights = String.join(",", words) + ")";
-        String may = (share.readOnly() ? "(ro," : "(rw,") + rights;
-        if (share.clients().isEmpty()) {
-            return "*" + may;
-        }
-        // nobody but the agent's own question comes by the group host's loopback
-        return ShareDirectories.clients(share).stream()
-                        .map(client -> client + may)
-                        .collect(Collectors.joining(" ")) + " 127.0.0.1(ro," + rights;
+        return "(" + String.join(",", words) + ")";
     }
 
     private static void set(Share share, String key, String value, List<String> words) throws HostException {
@@ -130,8 +235,8 @@ public record KernelExports(List<Export> all) {
             }
             default ->
                 throw new HostException("share " + share.name() + ", " + key + " = '" + value
-                        + "': the kernel NFS server does not support this option per share; supported options are Squash, Anonymous_Uid,"
-                        + " Anonymous_Gid, PrivilegedPort and Disable_ACL");
+                        + "': the kernel NFS server does not support this option per share; supported options are "
+                        + String.join(", ", NfsExport.KERNEL_OPTIONS));
         }
     }
 

@@ -2,14 +2,25 @@ package sfo.ops.share.nfs;
 
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.zip.CRC32;
 import sfo.ops.api.HostException;
 import sfo.ops.server.ShareDirectories;
+import sfo.ops.share.nfs.NameService.Host;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.NfsClient;
+import sfo.protocol.model.NfsExport;
+import sfo.protocol.model.NfsExports;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Resource.NfsServer;
 
@@ -36,43 +47,158 @@ public final class NfsConf {
             "all_squash", "All_Squash",
             "all", "All_Squash");
 
+    private static final Pattern PSEUDO = Pattern.compile("Export_Id = (\\d+);\n.*\n.*\n *Pseudo = \"(.*)\";");
+
+    /**
+     * One EXPORT block. A share whose NFSv3 and NFSv4 mount paths differ has two.
+     *
+     * @param versions "3" or "4", or empty for those that the share's options allow
+     */
+    private record Block(NfsExport export, int id, String pseudo, String versions) {
+        int depth() {
+            int depth = 0;
+            for (int slash = 0; slash >= 0 && pseudo.length() > 1; slash = pseudo.indexOf('/', slash + 1)) {
+                depth++;
+            }
+            return depth;
+        }
+    }
+
     private NfsConf() {}
+
+    /** Renders the exports as if no host name or netgroup had an address. */
+    public static String render(NfsServer server) throws HostException {
+        return render(server, Map.of());
+    }
 
     /**
      * Scope and owner are the group's name, not the host's: clients that reclaim on another appliance find the server
      * that they left. {@code Filesystem_Id} keeps the fsid attribute stable. It does not affect file handles, which
      * contain the ID of the underlying file system and so stay valid only on a block-level replica.
      */
-    public static String render(NfsServer server) throws HostException {
-        ShareDirectories.distinct(server.shares());
+    static String render(NfsServer server, Map<String, List<Host>> addresses) throws HostException {
         StringBuilder out = new StringBuilder(NfsGlobals.render(server));
-        List<Share> sorted =
-                server.shares().stream().sorted(Comparator.comparing(Share::id)).toList();
-        for (Share share : sorted) {
-            export(out, server, share, ShareDirectories.of(share, server.mounts()));
+        for (Block block : blocks(server)) {
+            export(out, server, block, addresses);
         }
         return out.toString();
     }
 
-    private static void export(StringBuilder out, NfsServer server, Share share, Path path) throws HostException {
-        out.append("EXPORT {\n    Export_Id = ").append(share.id()).append(";\n");
+    /** The IDs and mount paths that the server reports when it serves all exports, sorted. */
+    static String exports(NfsServer server) throws HostException {
+        return blocks(server).stream()
+                .map(block -> block.id + block.pseudo)
+                .sorted()
+                .collect(Collectors.joining(" "));
+    }
+
+    /** Whether a reload gets from one configuration to the other. Ganesha does not move an export in its NFSv4 tree. */
+    static boolean isReloadable(String from, String to) {
+        Map<String, String> before = pseudoPaths(from);
+        Map<String, String> after = pseudoPaths(to);
+        Set<String> kept = new HashSet<>();
+        Set<String> addedOrRemoved = new HashSet<>();
+        for (Map<String, String> side : List.of(before, after)) {
+            for (String id : side.keySet()) {
+                boolean inBoth = before.containsKey(id) && after.containsKey(id);
+                if (inBoth && !Objects.equals(before.get(id), after.get(id))) {
+                    return false;
+                }
+                (inBoth ? kept : addedOrRemoved).add(side.get(id));
+            }
+        }
+        return !addedOrRemoved.contains("/")
+                && kept.stream()
+                        .flatMap(path -> NfsExports.ancestors(path).stream())
+                        .noneMatch(addedOrRemoved::contains);
+    }
+
+    private static Map<String, String> pseudoPaths(String config) {
+        return PSEUDO.matcher(config)
+                .results()
+                .collect(Collectors.toMap(match -> match.group(1), match -> match.group(2)));
+    }
+
+    /** @throws HostException if a rule or a mount path is malformed */
+    static List<NfsExport> decode(List<Share> shares) throws HostException {
+        try {
+            return shares.stream().map(NfsExport::of).toList();
+        } catch (Invalid e) {
+            throw new HostException(String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    /** The rules of all shares. */
+    static Stream<NfsClient> rules(List<Share> shares) throws HostException {
+        return decode(shares.stream()
+                        .filter(share -> share.options().containsKey(NfsExport.RULES))
+                        .toList())
+                .stream()
+                .flatMap(export -> export.rules().stream());
+    }
+
+    /** @throws HostException if the server cannot serve the exports together */
+    static List<NfsExport> checked(NfsServer server, boolean kernel) throws HostException {
+        ShareDirectories.distinct(server.shares());
+        try {
+            return NfsExports.of(server.shares(), kernel).all();
+        } catch (Invalid e) {
+            throw new HostException(String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    /** Outer exports come first, because a reload attaches each export as it reads it. */
+    private static List<Block> blocks(NfsServer server) throws HostException {
+        List<Block> blocks = new ArrayList<>();
+        for (NfsExport export : checked(server, false)) {
+            List<String> paths = export.paths();
+            boolean withoutV4 = paths.size() > 1 || export.v4Path().isEmpty();
+            blocks.add(new Block(export, export.share().id(), paths.get(0), withoutV4 ? "3" : ""));
+            if (paths.size() > 1) {
+                blocks.add(new Block(export, NfsExports.secondId(export.share()), paths.get(1), "4"));
+            }
+        }
+        blocks.sort(Comparator.comparingInt(Block::depth).thenComparingInt(Block::id));
+        return blocks;
+    }
+
+    private static void export(StringBuilder out, NfsServer server, Block block, Map<String, List<Host>> addresses)
+            throws HostException {
+        Share share = block.export.share();
+        Path path = ShareDirectories.of(share, server.mounts());
+        out.append("EXPORT {\n    Export_Id = ").append(block.id).append(";\n");
         out.append("    Filesystem_Id = ").append(fsid(server.group()));
-        out.append('.').append(share.id()).append(";\n");
+        out.append('.').append(block.id).append(";\n");
         out.append("    Path = \"")
                 .append(ShareDirectories.plain(share, "path", path.toString()))
                 .append("\";\n");
-        out.append("    Pseudo = \"/").append(share.name()).append("\";\n");
+        out.append("    Pseudo = \"").append(block.pseudo).append("\";\n");
         out.append("    SecType = sys;\n    Transports = TCP;\n");
         TreeMap<String, String> options = new TreeMap<>(share.options());
         options.putIfAbsent("Squash", "Root_Squash");
-        options.putIfAbsent("Protocols", "3, 4");
+        options.keySet().removeAll(NfsExport.OPTIONS);
+        String allowed =
+                options.containsKey("Protocols") ? value(share, "Protocols", options.get("Protocols")) : "3, 4";
+        String versions = block.versions.isEmpty() ? allowed : block.versions;
+        options.put("Protocols", versions);
         for (Map.Entry<String, String> option : options.entrySet()) {
             ShareDirectories.allowed(share, option.getKey(), OPTIONS);
             out.append("    ").append(option.getKey()).append(" = ");
             out.append(value(share, option.getKey(), option.getValue())).append(";\n");
         }
         String access = share.readOnly() ? "RO" : "RW";
-        if (share.clients().isEmpty()) {
+        if (!block.export.rules().isEmpty()) {
+            out.append("    Access_Type = None;\n");
+            // The agent's probe comes first, so that it causes no reverse lookup.
+            client(out, "127.0.0.1", Map.of(NfsClient.ACCESS, "RO"));
+            for (NfsClient rule : block.export.rules()) {
+                String only = rule.settings().getOrDefault(NfsClient.VERSIONS, "");
+                client(
+                        out,
+                        clients(rule, addresses),
+                        versions.contains(only) ? rule.settings() : Map.of(NfsClient.ACCESS, "None"));
+            }
+        } else if (share.clients().isEmpty()) {
             out.append("    Access_Type = ").append(access).append(";\n");
         } else {
             out.append("    Access_Type = None;\n    CLIENT {\n        Clients = ");
@@ -82,6 +208,32 @@ public final class NfsConf {
             out.append("    CLIENT {\n        Clients = 127.0.0.1;\n        Access_Type = RO;\n    }\n");
         }
         out.append("    FSAL {\n        Name = VFS;\n    }\n}\n");
+    }
+
+    private static void client(StringBuilder out, String clients, Map<String, String> settings) {
+        if (!clients.isEmpty()) {
+            out.append("    CLIENT {\n        Clients = ").append(clients).append(";\n");
+            new TreeMap<>(settings)
+                    .forEach((key, value) -> out.append("        ")
+                            .append(key)
+                            .append(" = ")
+                            .append(value)
+                            .append(";\n"));
+            out.append("    }\n");
+        }
+    }
+
+    private static String clients(NfsClient rule, Map<String, List<Host>> addresses) {
+        if (rule.needsLookup()) {
+            return addresses.getOrDefault(rule.host(), List.of()).stream()
+                    .map(Host::address)
+                    .collect(Collectors.joining(", "));
+        }
+        // Ganesha reads a leading ? as part of a host name, 0.0.0.0 as everyone, and no prefix length of three digits.
+        return rule.host()
+                .replaceFirst("^\\?", "[0-9a-zA-Z]")
+                .replaceFirst("^0\\.0\\.0\\.0$", "0.0.0.0/32")
+                .replaceFirst("/128$", "");
     }
 
     private static String value(Share share, String key, String value) throws HostException {
@@ -118,10 +270,5 @@ public final class NfsConf {
         CRC32 sum = new CRC32();
         sum.update(group.getBytes(StandardCharsets.UTF_8));
         return Math.max(1, sum.getValue());
-    }
-
-    /** NFSv3 where the share offers it, since NFSv4 waits for the end of grace. */
-    static int probeVersion(Share share) {
-        return share.options().getOrDefault("Protocols", "3").startsWith("3") ? 3 : 4;
     }
 }

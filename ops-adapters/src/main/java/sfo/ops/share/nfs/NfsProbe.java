@@ -14,6 +14,7 @@ import sfo.ops.exec.Exec;
 import sfo.ops.network.Namespace;
 import sfo.ops.server.GroupServers;
 import sfo.protocol.model.Cidr;
+import sfo.protocol.model.NfsExport;
 import sfo.protocol.model.Share;
 
 /**
@@ -46,15 +47,20 @@ public final class NfsProbe {
      */
     public Map<String, String> ask(String group, String address, List<Share> shares, Call call) throws HostException {
         Map<String, String> said = new LinkedHashMap<>();
-        List<Share> open = new ArrayList<>();
-        List<Share> local = new ArrayList<>();
-        for (Share share : shares) {
-            if (NfsConf.probeVersion(share) == 4) {
-                said.put(share.name(), askByProcess(group, share, call));
-            } else if (share.clients().isEmpty() && !address.contains(":")) {
-                open.add(share);
+        List<NfsExport> open = new ArrayList<>();
+        List<NfsExport> local = new ArrayList<>();
+        // With a wildcard, the kernel server looks up the name of each client. Only loopback needs no name server.
+        boolean byAddress = !address.contains(":") && !ServerResolver.isNeeded(shares);
+        for (NfsExport export : NfsConf.decode(shares)) {
+            // NFSv3 is preferred, because NFSv4 waits for the end of the grace period.
+            if (export.v3Path().isEmpty()) {
+                said.put(
+                        export.share().name(),
+                        askByProcess(group, export.paths().get(0), call));
+            } else if (export.share().clients().isEmpty() && byAddress) {
+                open.add(export);
             } else {
-                local.add(share);
+                local.add(export);
             }
         }
         if (!open.isEmpty()) {
@@ -66,17 +72,18 @@ public final class NfsProbe {
         return said;
     }
 
-    private static Map<String, String> session(String address, List<Share> shares, Call call) {
+    private static Map<String, String> session(String address, List<NfsExport> exports, Call call) {
         Map<String, String> said = new LinkedHashMap<>();
         InetAddress server = Cidr.literal("address", address);
         try (Rpc mapper = new Rpc(server, 111, millis(call));
                 Rpc mount = new Rpc(server, port(mapper, MOUNT), millis(call));
                 Rpc nfs = new Rpc(server, port(mapper, NFS), millis(call))) {
-            for (Share share : shares) {
-                said.put(share.name(), askOne(mount, nfs, "/" + share.name()));
+            for (NfsExport export : exports) {
+                said.put(
+                        export.share().name(), askOne(mount, nfs, export.paths().get(0)));
             }
         } catch (IOException e) {
-            shares.forEach(share -> said.putIfAbsent(share.name(), "no answer: " + e.getMessage()));
+            exports.forEach(export -> said.putIfAbsent(export.share().name(), "no answer: " + e.getMessage()));
         }
         return said;
     }
@@ -115,8 +122,8 @@ public final class NfsProbe {
         return (int) Math.max(1, Math.min(2000, call.left().toMillis()));
     }
 
-    private String askByProcess(String group, Share share, Call call) throws HostException {
-        String url = "nfs://" + LOOPBACK + "/" + share.name() + "/" + NOBODY_HAS_IT + "?version=4";
+    private String askByProcess(String group, String path, Call call) throws HostException {
+        String url = "nfs://" + LOOPBACK + path + "/" + NOBODY_HAS_IT + "?version=4";
         Exec.Output output = exec.run(call, GroupServers.inside(group, List.of("nfs-cat", url)), "");
         String words = output.err().strip();
         boolean mounted = output.ok()
