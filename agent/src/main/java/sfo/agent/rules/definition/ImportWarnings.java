@@ -2,9 +2,14 @@ package sfo.agent.rules.definition;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import sfo.protocol.control.Import;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.KernelServer;
+import sfo.protocol.model.NfsExport;
+import sfo.protocol.model.NfsExports;
 import sfo.protocol.model.Share;
 
 /** Adds the access warnings that depend on the destination group or on the other shares of an import. */
@@ -35,6 +40,12 @@ final class ImportWarnings {
                             "Clients of this export also reach " + path + ", without the restrictions of that export.");
                 }
             });
+            if (!group.byKernel().contains(KernelServer.NFS)) {
+                NfsExports.ancestors(share.path()).stream()
+                        .filter(path -> exports.get(path) instanceof Import.Found outer && hides(outer, share))
+                        .forEach(path -> warnings.add("NFSv4 clients can mount this export only if " + path
+                                + " admits them too. NFSv3 and the kernel server have no such limit."));
+            }
         } else if (!share.guest() && !share.options().containsKey("valid users")) {
             group.domain()
                     .ifPresent(domain -> warnings.add("Every user of domain " + domain.realm()
@@ -46,6 +57,25 @@ final class ImportWarnings {
     private static boolean sameAccess(Import.Found a, Import.Found b) {
         return a.readOnly() == b.readOnly()
                 && a.clients().equals(b.clients())
-                && a.options().equals(b.options());
+                && withoutPaths(a).equals(withoutPaths(b));
+    }
+
+    private static Map<String, String> withoutPaths(Import.Found export) {
+        Map<String, String> options = new TreeMap<>(export.options());
+        options.keySet().removeAll(Set.of(NfsExport.MOUNT_PATH, NfsExport.MOUNT_PATH_V4));
+        return options;
+    }
+
+    /** Ganesha checks an NFSv4 client against every export on the way to the one that it mounts. */
+    private static boolean hides(Import.Found outer, Import.Found inner) {
+        boolean admitsAll = outer.clients().isEmpty()
+                || outer.clients().contains("*")
+                || (!inner.clients().isEmpty() && outer.clients().containsAll(inner.clients()));
+        return !admitsAll && NfsExports.ancestors(v4Path(inner)).contains(v4Path(outer));
+    }
+
+    private static String v4Path(Import.Found export) {
+        Map<String, String> options = export.options();
+        return options.getOrDefault(NfsExport.MOUNT_PATH_V4, options.getOrDefault(NfsExport.MOUNT_PATH, export.path()));
     }
 }

@@ -8,7 +8,7 @@ import java.util.Set;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Invalid;
 
-/** Converts the client lists in another server's configuration to the client list of a share. */
+/** Converts the client lists in Samba's configuration to the client list of a share. */
 final class Clients {
     private static final Set<String> EVERYONE = Set.of("*", "0.0.0.0/0");
 

@@ -3,31 +3,50 @@ package sfo.ops.share.importer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import sfo.protocol.control.Import;
 import sfo.protocol.model.Invalid;
+import sfo.protocol.model.NfsClient;
+import sfo.protocol.model.NfsExport;
 
 /** Imports the configuration of the kernel NFS server. Source: exports(5). */
 final class ExportsReader {
     private static final Pattern CLIENT = Pattern.compile("([^()]*)(?:\\(([^()]*)\\))?");
 
     /** What a group's server does anyway. */
-    private static final Set<String> AS_HERE =
-            Set.of("", "sync", "no_subtree_check", "wdelay", "no_wdelay", "hide", "acl");
+    private static final Set<String> AS_HERE = Set.of("", "sync", "no_subtree_check", "wdelay", "no_wdelay", "hide");
 
     /** Options whose loss admits no further client. exportfs rejects an option that it does not know. */
     private static final Pattern DROPPED = Pattern.compile(
             "async|nohide|(no)?crossmnt|subtree_check|(in)?secure_locks|(no_)?auth_nlm|nordirplus|(no_)?pnfs"
                     + "|security_label|(mp|mountpoint)(=.*)?|(fsid|replicas|reexport)=.+");
 
+    private static final Pattern V4_ROOT = Pattern.compile("(^|[,(])fsid=(0+|0x0+|root)($|[,)])");
+
+    /** The kernel's default for anonuid and anongid. Ganesha's is 4294967294. */
+    private static final String NOBODY = "65534";
+
     /** @param defaults options that stand before it on its line */
-    private record Client(Path file, String word, String defaults) {}
+    private record Client(Path file, String word, String defaults) {
+        String host() {
+            int options = word.indexOf('(');
+            return options == 0 ? "*" : options < 0 ? word : word.substring(0, options);
+        }
+
+        boolean isV4Root() {
+            return V4_ROOT.matcher(word).find() || V4_ROOT.matcher(defaults).find();
+        }
+    }
 
     private ExportsReader() {}
 
@@ -36,7 +55,7 @@ final class ExportsReader {
         Map<String, List<Client>> exports = new LinkedHashMap<>();
         files.forEach((file, text) -> {
             for (String line : text.replaceAll("(?m)^[ \t]*+#.*", "")
-                    .replaceAll("\\\\[ \t]*+\n", " ")
+                    .replaceAll("\\\\[ \t]*+(\n|\\z)", " ")
                     .lines()
                     .toList()) {
                 List<String> words = words(line.replace('\u00a0', ' '));
@@ -48,14 +67,18 @@ final class ExportsReader {
             }
         });
         List<Import.Item> items = new ArrayList<>();
-        exports.forEach((path, clients) -> items.add(item(clients.get(0).file().toString(), path, clients)));
+        Optional<String> root = exports.entrySet().stream()
+                .filter(export -> export.getValue().stream().anyMatch(Client::isV4Root))
+                .map(Map.Entry::getKey)
+                .findFirst();
+        exports.forEach((path, clients) -> items.add(item(clients.get(0).file().toString(), path, clients, root)));
         return items;
     }
 
-    private static Import.Item item(String file, String path, List<Client> clients) {
+    private static Import.Item item(String file, String path, List<Client> clients, Optional<String> root) {
         try {
-            List<NfsGrant> grants = clients.stream().map(ExportsReader::grant).toList();
             List<String> warnings = new ArrayList<>();
+            List<NfsGrant> grants = grants(clients, warnings);
             if (grants.stream().anyMatch(grant -> grant.lost().contains("subtree_check"))) {
                 warnings.add(
                         "subtree_check is not imported: file handles are not checked against the exported directory.");
@@ -63,10 +86,88 @@ final class ExportsReader {
             if (grants.stream().anyMatch(grant -> grant.lost().contains("security_label"))) {
                 warnings.add("security_label is not imported: clients no longer see SELinux labels.");
             }
-            return NfsGrant.share(file, "", path, grants, warnings);
+            return NfsGrant.share(
+                    file, "", path, mountPaths(ShareImporter.folder(path), root, warnings), grants, warnings);
         } catch (Invalid e) {
             return new Import.Skipped(file, path, String.valueOf(e.getMessage()));
         }
+    }
+
+    /** With an export that has fsid=0, NFSv4 paths are relative to it, and exports outside it have none. */
+    private static Map<String, String> mountPaths(String path, Optional<String> root, List<String> warnings) {
+        String base = root.orElse("/");
+        if (base.equals("/")) {
+            return Map.of(NfsExport.MOUNT_PATH, path);
+        }
+        String v4 = NfsExport.NO_PATH;
+        if ((path + "/").startsWith(base + "/")) {
+            v4 = path.equals(base) ? "/" : path.substring(base.length());
+        } else {
+            warnings.add("Only NFSv3 clients can mount this export, as before: it is outside the NFSv4 root " + base
+                    + " (fsid=0).");
+        }
+        return Map.of(NfsExport.MOUNT_PATH, path, NfsExport.MOUNT_PATH_V4, v4);
+    }
+
+    /** If their rights differ, the clients are in the order in which the kernel matches them: by kind, then as written. */
+    private static List<NfsGrant> grants(List<Client> clients, List<String> warnings) {
+        List<NfsGrant> grants = new ArrayList<>();
+        List<Invalid> unsupported = new ArrayList<>();
+        for (Client client : clients) {
+            Matcher parts = CLIENT.matcher(client.word());
+            if (!parts.matches()) {
+                throw new Invalid("client", client.word(), "CLIENT(OPTION,...)");
+            }
+            String own = Objects.requireNonNullElse(parts.group(2), "");
+            Optional<String> required = kerberosOrTls(client, own);
+            if (required.isEmpty()) {
+                grants.add(grant(client.host(), forAuthSys(client.defaults(), own)));
+            } else {
+                unsupported.add(
+                        new Invalid(
+                                "option",
+                                required.get(),
+                                "sec=sys and xprtsec=none among the choices: a group's NFS server does not support Kerberos or TLS"));
+                warnings.add("Client " + client.host() + " loses its access: it had to use Kerberos or TLS ("
+                        + required.get() + ").");
+                if (!client.host().startsWith("gss/")) {
+                    grants.add(NfsGrant.denied(client.host()));
+                }
+            }
+            if (client.word().startsWith("(") && clients.size() > 1) {
+                warnings.add("The options " + client.word()
+                        + " apply to everyone, as before, because a space precedes them.");
+            }
+            if (client.host().matches("[0-9.]+\\.\\*[.*]*")) {
+                warnings.add(client.host()
+                        + " is imported as a network. The kernel server compared it only with host names.");
+            }
+        }
+        if (grants.stream().allMatch(NfsGrant::denies)) {
+            throw unsupported.get(0);
+        }
+        if (grants.stream().map(NfsGrant::options).distinct().count() > 1) {
+            grants.sort(Comparator.comparing(grant -> NfsClient.kind(grant.client())));
+        }
+        return grants;
+    }
+
+    /** The option that keeps out a client without Kerberos and TLS. */
+    private static Optional<String> kerberosOrTls(Client client, String own) {
+        if (client.host().startsWith("gss/")) {
+            return Optional.of(client.host());
+        }
+        for (List<String> offered : List.of(List.of("sec=", "sys"), List.of("xprtsec=", "none"))) {
+            List<String> choices = Stream.of((client.defaults() + "," + own).split(",", -1))
+                    .filter(option -> option.startsWith(offered.get(0)))
+                    .flatMap(option ->
+                            Stream.of(option.substring(offered.get(0).length()).split(":", -1)))
+                    .toList();
+            if (!choices.isEmpty() && !choices.contains(offered.get(1))) {
+                return Optional.of(offered.get(0) + String.join(":", choices));
+            }
+        }
+        return Optional.empty();
     }
 
     /** Quotes keep blanks; a backslash and three octal digits are a byte; a word that begins with # begins a comment. */
@@ -111,30 +212,28 @@ final class ExportsReader {
         return clients.isEmpty() ? List.of(new Client(file, "*", defaults)) : clients;
     }
 
-    private static NfsGrant grant(Client client) {
-        Matcher parts = CLIENT.matcher(client.word());
-        if (!parts.matches()) {
-            throw new Invalid("client", client.word(), "CLIENT(OPTION,...)");
-        }
+    private static NfsGrant grant(String host, List<String> words) {
         boolean readOnly = true;
         boolean squashRoot = true;
         boolean squashAll = false;
-        Map<String, String> options = new TreeMap<>(Map.of("PrivilegedPort", "true"));
+        Map<String, String> options =
+                new TreeMap<>(Map.of(NfsClient.SECURE, "true", NfsClient.ANON_UID, NOBODY, NfsClient.ANON_GID, NOBODY));
         List<String> lost = new ArrayList<>();
-        String own = parts.group(2) == null ? "" : parts.group(2);
-        for (String option : forAuthSys(client.defaults(), own)) {
+        for (String option : words) {
             String value = option.substring(option.indexOf('=') + 1);
             switch (option.replaceFirst("=.*", "=")) {
                 case "ro", "rw" -> readOnly = option.equals("ro");
                 case "root_squash", "no_root_squash" -> squashRoot = option.equals("root_squash");
                 case "all_squash", "no_all_squash" -> squashAll = option.equals("all_squash");
-                case "secure" -> options.put("PrivilegedPort", "true");
-                case "insecure" -> options.remove("PrivilegedPort");
+                case "secure", "insecure" -> options.put(NfsClient.SECURE, String.valueOf(option.equals("secure")));
                 case "no_acl" -> options.put("Disable_ACL", "true");
-                case "anonuid=" -> options.put("Anonymous_Uid", number(option, value));
-                case "anongid=" -> options.put("Anonymous_Gid", number(option, value));
-                case "xprtsec=" -> need(option, value, "none");
+                case "acl" -> options.remove("Disable_ACL");
+                case "anonuid=" -> options.put(NfsClient.ANON_UID, NfsClient.id(option, value));
+                case "anongid=" -> options.put(NfsClient.ANON_GID, NfsClient.id(option, value));
                 default -> {
+                    if (V4_ROOT.matcher(option).matches() || option.startsWith("xprtsec=")) {
+                        continue;
+                    }
                     if (DROPPED.matcher(option).matches()) {
                         lost.add(option);
                     } else if (!AS_HERE.contains(option)) {
@@ -143,10 +242,9 @@ final class ExportsReader {
                 }
             }
         }
-        if (squashAll || !squashRoot) {
-            options.put("Squash", squashAll ? "All_Squash" : "No_Root_Squash");
-        }
-        return new NfsGrant(parts.group(1).isEmpty() ? "*" : parts.group(1), readOnly, options, lost);
+        options.put(NfsClient.ACCESS, readOnly ? "RO" : "RW");
+        options.put(NfsClient.SQUASH, squashAll ? "All_Squash" : squashRoot ? "Root_Squash" : "No_Root_Squash");
+        return new NfsGrant(host, options, lost);
     }
 
     /**
@@ -174,25 +272,6 @@ final class ExportsReader {
                 }
             }
         }
-        if (!flavors.isEmpty()) {
-            String all = String.join(":", flavors);
-            need("sec=" + all, all, "sys");
-        }
         return options;
-    }
-
-    private static String number(String option, String value) {
-        if (!value.matches("-?\\d{1,10}")) {
-            throw new Invalid("option", option, "a number");
-        }
-        return value;
-    }
-
-    /** Without it, clients would have to prove less than before. */
-    private static void need(String option, String value, String offered) {
-        if (!List.of(value.split(":")).contains(offered)) {
-            throw new Invalid(
-                    "option", option, offered + " in the list: a group's NFS server does not support Kerberos or TLS");
-        }
     }
 }

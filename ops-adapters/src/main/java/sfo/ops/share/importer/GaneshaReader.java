@@ -1,6 +1,7 @@
 package sfo.ops.share.importer;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -12,6 +13,9 @@ import sfo.ops.share.importer.GaneshaSource.Block;
 import sfo.ops.share.nfs.NfsConf;
 import sfo.protocol.control.Import;
 import sfo.protocol.model.Invalid;
+import sfo.protocol.model.NfsClient;
+import sfo.protocol.model.NfsExport;
+import sfo.protocol.model.NfsExports;
 
 /** Imports the configuration of NFS-Ganesha. Source: ganesha-config(8), ganesha-export-config(8). */
 final class GaneshaReader {
@@ -19,8 +23,8 @@ final class GaneshaReader {
             NfsConf.OPTIONS.stream().collect(Collectors.toMap(GaneshaReader::lower, option -> option));
 
     /** What a share says by its own fields, or gets anew. */
-    private static final Set<String> FIELDS =
-            Set.of("access_type", "clients", "export_id", "filesystem_id", "path", "pseudo", "tag");
+    private static final Set<String> FIELDS = Set.of(
+            "access_type", "clients", "export_id", "filesystem_id", "path", "protocols", "pseudo", "sectype", "tag");
 
     /** Settings that deny no access. Any other setting might. */
     private static final Set<String> HARMLESS = Set.of(
@@ -51,6 +55,9 @@ final class GaneshaReader {
     private final Map<String, String> defaults;
     private final Map<String, String> core;
     private final List<String> serverWarnings = new ArrayList<>();
+    private final List<Block> defaultClients;
+    private final Set<String> ids = new HashSet<>();
+    private final Set<String> paths = new HashSet<>();
 
     private GaneshaReader(List<GaneshaSource> sources) {
         this.sources = sources;
@@ -58,6 +65,9 @@ final class GaneshaReader {
                 .flatMap(source -> source.root().blocks().stream())
                 .collect(Collectors.groupingBy(Block::name));
         defaults = values(blocks("export_defaults"), Map.of());
+        defaultClients = blocks("export_defaults").stream()
+                .flatMap(block -> block.blocks().stream())
+                .toList();
         core = values(blocks("nfs_core_param"), Map.of());
         if (!core.getOrDefault("bind_addr", "::").matches("[0.:]+")) {
             serverWarnings.add("Bind_Addr is not imported: the export is served on all of the group's addresses.");
@@ -65,13 +75,12 @@ final class GaneshaReader {
         if (blocks("nfsv4").stream().anyMatch(block -> block.values().containsKey("minor_versions"))) {
             serverWarnings.add("Minor_Versions is not imported: NFS 4.0, 4.1 and 4.2 are all accepted.");
         }
-        if (blocks.containsKey("pseudofs")
-                || blocks("export").stream()
-                        .anyMatch(export -> export.values()
-                                .getOrDefault("pseudo", List.of())
-                                .contains("/"))) {
+        if (!core.getOrDefault("nfs_port", "2049").equals("2049")) {
+            serverWarnings.add("NFS_Port is not imported: clients must connect to port 2049.");
+        }
+        if (blocks.containsKey("pseudofs") || blocks("export").stream().anyMatch(GaneshaReader::isPseudoRoot)) {
             serverWarnings.add(
-                    "Restrictions on the NFSv4 root (PSEUDOFS or Pseudo = /) no longer protect the exports below it.");
+                    "Restrictions on the NFSv4 root (PSEUDOFS or FSAL PSEUDO) no longer protect the exports below it.");
         }
     }
 
@@ -91,19 +100,30 @@ final class GaneshaReader {
                             && !other.root().blocks("export_defaults").isEmpty())
                     .forEach(other ->
                             warnings.add("The EXPORT_DEFAULTS of " + other.file() + " were applied to this export."));
-            source.root().blocks("export").forEach(export -> items.add(reader.item(export, warnings)));
+            source.root().blocks("export").stream()
+                    .filter(export -> !isPseudoRoot(export))
+                    .forEach(export -> items.add(reader.item(export, warnings)));
             source.unread()
-                    .forEach(target -> items.add(new Import.Skipped(file, "include " + target, "could not be read")));
+                    .forEach(target ->
+                            items.add(new Import.Skipped(file, "[global] include " + target, "could not be read")));
             String others = source.root().blocks().stream()
                     .map(block -> block.name().toUpperCase(Locale.ROOT))
                     .filter(name -> !name.matches("EXPORT(_DEFAULTS)?"))
                     .distinct()
                     .collect(Collectors.joining(", "));
             if (!others.isEmpty()) {
-                items.add(new Import.Skipped(file, others, "the group's NFS server uses its own global settings"));
+                items.add(new Import.Skipped(
+                        file, "[global] " + others, "the group's NFS server uses its own global settings"));
             }
         }
         return items;
+    }
+
+    /** An export that only holds the paths to other exports, and has no files. */
+    private static boolean isPseudoRoot(Block export) {
+        return export.blocks("fsal").stream()
+                .flatMap(fsal -> fsal.values().getOrDefault("name", List.of()).stream())
+                .anyMatch("pseudo"::equalsIgnoreCase);
     }
 
     private List<Block> blocks(String name) {
@@ -131,7 +151,7 @@ final class GaneshaReader {
         return all;
     }
 
-    private Import.Item item(Block export, List<String> warnings) {
+    private Import.Item item(Block export, List<String> fileWarnings) {
         String file = export.file().toString();
         String path = export.values().getOrDefault("path", List.of("")).get(0);
         try {
@@ -141,24 +161,121 @@ final class GaneshaReader {
             if (all.containsKey("clients")) {
                 throw new Invalid("Clients", all.get("clients"), "this setting inside a CLIENT block");
             }
-            all.putIfAbsent("protocols", "3, 4");
-            List<NfsGrant> grants = new ArrayList<>();
-            if (!all.getOrDefault("access_type", "none").equalsIgnoreCase("none")) {
-                grants.add(grant("*", all));
+            if (all.containsKey("export_id") && !ids.add(all.get("export_id"))) {
+                throw new Invalid(
+                        "Export_Id",
+                        all.get("export_id"),
+                        "an ID that no earlier export has: Ganesha does not serve this export");
             }
-            for (Block some : export.blocks("client")) {
-                Map<String, String> settings = values(List.of(some), all);
-                some.values().getOrDefault("clients", List.of()).stream()
-                        .flatMap(list -> Stream.of(list.split(",\\s*")))
-                        .forEach(client -> grants.add(grant(client, settings)));
+            List<String> warnings = new ArrayList<>(fileWarnings);
+            if (all.containsKey("tag")) {
+                warnings.add("Tag is not imported: NFSv3 clients must mount the path, not " + all.get("tag") + ".");
             }
-            if (grants.isEmpty()) {
-                throw new Invalid("Access_Type", "None", "RO or RW, for everyone or for some clients");
-            }
-            return NfsGrant.share(file, all.getOrDefault("pseudo", ""), path, grants, warnings);
+            String pseudo = all.getOrDefault("pseudo", "");
+            MountPaths mounted = mountPaths(NfsExport.mountPath(ShareImporter.folder(path)), pseudo, warnings);
+            List<NfsGrant> grants = grants(export, all, mounted, warnings);
+            return NfsGrant.share(file, pseudo, path, mounted.options(grants), grants, warnings);
         } catch (Invalid e) {
             return new Import.Skipped(file, path, String.valueOf(e.getMessage()));
         }
+    }
+
+    /** The paths by which the original server is mounted; an empty text if there is none for that version. */
+    private record MountPaths(String v3, String v4) {
+        Map<String, String> options(List<NfsGrant> grants) {
+            Set<String> versions = grants.stream()
+                    .filter(grant -> !grant.denies())
+                    .map(grant -> grant.options().getOrDefault(NfsClient.VERSIONS, "both"))
+                    .collect(Collectors.toSet());
+            if (versions.equals(Set.of("4"))) {
+                return Map.of(NfsExport.MOUNT_PATH, v4);
+            }
+            return versions.equals(Set.of("3")) || v3.equals(v4)
+                    ? Map.of(NfsExport.MOUNT_PATH, v3)
+                    : Map.of(NfsExport.MOUNT_PATH, v3, NfsExport.MOUNT_PATH_V4, v4);
+        }
+    }
+
+    /** NFSv4 clients mount Pseudo. NFSv3 clients mount Path, unless mount_path_pseudo is set. */
+    private MountPaths mountPaths(String path, String pseudo, List<String> warnings) {
+        boolean first = paths.add(path);
+        if (pseudo.isEmpty()) {
+            return new MountPaths(path, "");
+        }
+        String v4 = NfsExport.mountPath(pseudo);
+        if (isTrue(core.getOrDefault("mount_path_pseudo", "false"))) {
+            return new MountPaths(v4, v4);
+        }
+        if (!first) {
+            // An NFSv3 mount finds the first export of a path.
+            return new MountPaths("", v4);
+        }
+        if (NfsExports.ancestors(v4).contains(path)) {
+            warnings.add(
+                    "NFSv3 clients must now mount " + v4 + " instead of " + path + ", which is above the NFSv4 path.");
+            return new MountPaths(v4, v4);
+        }
+        return new MountPaths(path, v4);
+    }
+
+    /** In the order in which Ganesha matches clients: as written, then the export's own settings for all others. */
+    private List<NfsGrant> grants(
+            Block export, Map<String, String> inherited, MountPaths mounted, List<String> warnings) {
+        List<Block> clients = export.blocks("client");
+        if (clients.isEmpty() && !defaultClients.isEmpty()) {
+            clients = defaultClients;
+            warnings.add("The CLIENT blocks of EXPORT_DEFAULTS were applied to this export. Ganesha 4.3 ignores them.");
+        }
+        List<Map.Entry<String, Map<String, String>>> listed = new ArrayList<>();
+        for (Block block : clients) {
+            Map<String, String> settings = values(List.of(block), inherited);
+            block.values().getOrDefault("clients", List.of()).stream()
+                    .flatMap(list -> Stream.of(list.strip().split("[,\\s]+", -1)))
+                    .forEach(client -> listed.add(Map.entry(client.equals("0.0.0.0") ? "*" : client, settings)));
+        }
+        listed.add(Map.entry("*", inherited));
+        List<NfsGrant> grants = new ArrayList<>();
+        List<Invalid> reasons = new ArrayList<>();
+        for (Map.Entry<String, Map<String, String>> entry : listed) {
+            String client = entry.getKey();
+            Map<String, String> settings = entry.getValue();
+            String flavors = settings.getOrDefault("sectype", "sys");
+            Set<String> versions = versions(settings, mounted);
+            if (settings.getOrDefault("access_type", "none").equalsIgnoreCase("none")) {
+                grants.add(NfsGrant.denied(client));
+            } else if (!List.of(lower(flavors).split(",\\s*", -1)).contains("sys")) {
+                grants.add(NfsGrant.denied(client));
+                reasons.add(new Invalid(
+                        "SecType", flavors, "sys in the list: a group's NFS server does not support Kerberos"));
+                warnings.add("Client " + client + " loses its access: it had to use SecType = " + flavors + ".");
+            } else if (versions.isEmpty()) {
+                grants.add(NfsGrant.denied(client));
+                reasons.add(new Invalid(
+                        "Protocols",
+                        settings.getOrDefault("protocols", "3, 4"),
+                        "a version that NFS_CORE_PARAM enables (" + core.getOrDefault("protocols", "3, 4")
+                                + "); NFSv4 needs Pseudo, and NFSv3 a Path that no earlier export has"));
+            } else {
+                grants.add(grant(client, settings, versions, warnings));
+            }
+            if (client.equals("*")) {
+                break;
+            }
+        }
+        if (grants.stream().allMatch(NfsGrant::denies)) {
+            throw reasons.isEmpty()
+                    ? new Invalid("Access_Type", "None", "RO or RW, for everyone or for some clients")
+                    : reasons.get(0);
+        }
+        return grants;
+    }
+
+    private Set<String> versions(Map<String, String> settings, MountPaths mounted) {
+        return Stream.of("3", "4")
+                .filter(version -> !(version.equals("3") ? mounted.v3 : mounted.v4).isEmpty())
+                .filter(settings.getOrDefault("protocols", "3, 4")::contains)
+                .filter(core.getOrDefault("protocols", "3, 4")::contains)
+                .collect(Collectors.toSet());
     }
 
     private void checkServer() {
@@ -175,61 +292,76 @@ final class GaneshaReader {
     }
 
     private void checkBlocks(Block export) {
-        for (Block block : export.blocks()) {
+        for (Block block :
+                Stream.concat(export.blocks().stream(), defaultClients.stream()).toList()) {
             if (block.name().equals("fsal")) {
                 String kind = String.join(", ", block.values().getOrDefault("name", List.of("VFS")));
-                if (!kind.equalsIgnoreCase("vfs")) {
-                    throw new Invalid("FSAL", kind, "VFS: a share must be a directory on a volume");
+                if (!kind.matches("(?i)vfs|xfs")) {
+                    throw new Invalid("FSAL", kind, "VFS or XFS: a share must be a directory on a volume");
                 }
             } else if (!block.name().equals("client") || !block.values().containsKey("clients")) {
                 throw new Invalid("block", block.name(), "FSAL, or CLIENT with a Clients list");
             }
         }
-        if (export.blocks("client").isEmpty()
-                && blocks("export_defaults").stream()
-                        .anyMatch(block -> !block.blocks().isEmpty())) {
-            throw new Invalid(
-                    "EXPORT_DEFAULTS",
-                    "CLIENT",
-                    "CLIENT blocks in the EXPORT itself, because only some Ganesha versions apply those of the defaults. Move them there");
-        }
     }
 
-    private NfsGrant grant(String client, Map<String, String> settings) {
-        String access = settings.getOrDefault("access_type", "None");
-        if (!access.equalsIgnoreCase("rw") && !access.equalsIgnoreCase("ro")) {
-            throw new Invalid(
-                    "Access_Type",
-                    access,
-                    "RO or RW for each client: a share cannot exclude individual clients of an allowed network");
+    private static NfsGrant grant(
+            String client, Map<String, String> settings, Set<String> versions, List<String> warnings) {
+        String access = settings.getOrDefault("access_type", "None").toUpperCase(Locale.ROOT);
+        if (!access.matches("R[OW]")) {
+            throw new Invalid("Access_Type", access, "RW, RO or None");
         }
-        Map<String, String> options = new TreeMap<>();
+        Map<String, String> options = new TreeMap<>(
+                Map.of(NfsClient.ACCESS, access, NfsClient.SQUASH, "Root_Squash", NfsClient.SECURE, "false"));
+        if (versions.size() == 1) {
+            options.put(NfsClient.VERSIONS, versions.iterator().next());
+        }
         List<String> lost = new ArrayList<>();
         settings.forEach((key, value) -> {
             switch (key) {
-                case "squash" -> squash(value, options);
-                case "protocols" -> protocols(value, options);
-                case "sectype" -> {
-                    if (!List.of(lower(value).split(", ")).contains("sys")) {
-                        throw new Invalid(
-                                "SecType", value, "sys in the list: a group's NFS server does not support Kerberos");
+                case "squash" -> options.put(NfsClient.SQUASH, squash(value, warnings));
+                case "anonymous_uid" -> options.put(NfsClient.ANON_UID, id(key, value));
+                case "anonymous_gid" -> options.put(NfsClient.ANON_GID, id(key, value));
+                case "privilegedport", "manage_gids", "disable_acl" -> {
+                    if (isTrue(value)) {
+                        options.put(OPTIONS.getOrDefault(key, key), "true");
                     }
                 }
                 default -> {
+                    if (FIELDS.contains(key)) {
+                        return;
+                    }
                     if (OPTIONS.containsKey(key) && NfsConf.isWord(value)) {
                         options.put(OPTIONS.get(key), value);
                     } else if (HARMLESS.contains(key) || lower(value).matches(UNRESTRICTED.getOrDefault(key, ""))) {
                         lost.add(key + " = " + value);
-                    } else if (!FIELDS.contains(key)) {
+                    } else {
                         throw ShareImporter.unsupported(key, value, "this setting may restrict access");
                     }
                 }
             }
         });
-        return new NfsGrant(client, access.equalsIgnoreCase("ro"), options, lost);
+        return new NfsGrant(client, options, lost);
     }
 
-    private static void squash(String value, Map<String, String> options) {
+    private static boolean isTrue(String value) {
+        if (!value.matches("(?i)true|yes|on|false|no|off")) {
+            throw new Invalid("value", value, "true or false");
+        }
+        return value.matches("(?i)true|yes|on");
+    }
+
+    /** Ganesha also reads octal and hexadecimal numbers. */
+    private static String id(String key, String value) {
+        boolean decodable = value.matches("-?(0[0-7]{1,12}|0[xX]\\p{XDigit}{1,8})");
+        return NfsClient.id(key + " = " + value, decodable ? Long.decode(value).toString() : value);
+    }
+
+    private static String squash(String value, List<String> warnings) {
+        if (value.matches("(?i)root_?id.*")) {
+            warnings.add(
+                    "Squash = " + value + " is imported as Root_Squash: root also loses its supplementary groups.");
+        }
         String known = switch (lower(value)) {
             case "rootsquash", "rootid", "root_id_squash", "rootidsquash" -> "Root_Squash";
             case "allsquash", "all_anonymous", "allanonymous" -> "All_Squash";
@@ -239,24 +371,7 @@ final class GaneshaReader {
         if (known == null) {
             throw new Invalid("Squash", value, "Root_Squash, No_Root_Squash or All_Squash");
         }
-        if (!known.equals("Root_Squash")) {
-            options.put("Squash", known);
-        }
-    }
-
-    private void protocols(String value, Map<String, String> options) {
-        String served = core.getOrDefault("protocols", "3, 4");
-        boolean three = value.contains("3") && served.contains("3");
-        boolean four = value.contains("4") && served.contains("4");
-        if (!three && !four) {
-            throw new Invalid(
-                    "Protocols",
-                    value,
-                    "3, 4 or both, limited to the versions that NFS_CORE_PARAM enables (" + served + ")");
-        }
-        if (three != four) {
-            options.put("Protocols", three ? "3" : "4");
-        }
+        return known;
     }
 
     private static String lower(String text) {

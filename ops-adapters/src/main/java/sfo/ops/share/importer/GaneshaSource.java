@@ -1,6 +1,7 @@
 package sfo.ops.share.importer;
 
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -12,7 +13,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import sfo.protocol.model.Invalid;
 
 /** A parsed ganesha.conf with its includes expanded. Source: ganesha-config(8). */
@@ -134,12 +135,17 @@ final class GaneshaSource {
         }
     }
 
-    private boolean includeDirectory(Path from, Path directory) {
+    /** The last part of the target may be a pattern in which * stands for any text. */
+    private boolean includeDirectory(Path from, Path target) {
+        String last = String.valueOf(target.getFileName());
+        boolean pattern = last.contains("*") && last.matches("[\\w.*-]+");
+        Path directory = pattern ? target.resolveSibling("") : target;
         if (!Files.isDirectory(directory)) {
             return false;
         }
-        try (Stream<Path> entries = Files.list(directory)) {
-            return entries.filter(Files::isRegularFile)
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory, pattern ? last : "*")) {
+            return StreamSupport.stream(entries.spliterator(), false)
+                    .filter(Files::isRegularFile)
                     .sorted()
                     .allMatch(file -> sources.include(from, file.toString(), this::parse));
         } catch (IOException e) {

@@ -49,19 +49,26 @@ class ShareImporterTest {
                         "/srv/old scans",
                         "/srv/scans 2",
                         "/srv/media/film",
+                        "/srv/both",
+                        "/srv/blank",
+                        "/srv/byname",
                         "/srv/two",
                         "/srv/world",
                         "/home");
         assertThat(found(items))
                 .allSatisfy(share -> assertThat(share.protocol()).isEqualTo(Protocol.NFS))
                 .extracting(Import.Found::readOnly)
-                .containsExactly(false, false, true, true, true, false, true, false);
+                .containsExactly(false, false, true, true, true, false, false, false, false, true, false);
         assertThat(share(items, "/srv/projects").clients()).containsExactly("10.0.0.0/24", "10.1.0.7");
         assertThat(share(items, "/srv/projects").lost()).isEmpty();
-        assertThat(share(items, "/srv/build").options()).isEqualTo(Map.of("Squash", "No_Root_Squash"));
-        assertThat(share(items, "/srv/build").lost()).containsExactly("client build.example.com");
+        assertThat(share(items, "/srv/build").options())
+                .containsEntry("Squash", "No_Root_Squash")
+                .doesNotContainKey("PrivilegedPort");
+        assertThat(share(items, "/srv/build").clients()).containsExactly("10.0.0.0/24", "build*.example.com");
         assertThat(share(items, "/srv/old scans").options())
                 .isEqualTo(Map.of(
+                        "Mount_Path",
+                        "/srv/old scans",
                         "PrivilegedPort",
                         "true",
                         "Squash",
@@ -78,35 +85,30 @@ class ShareImporterTest {
     @Test
     void anExportThatWouldLetInMoreThanBeforeIsSkippedWithItsReason() throws Exception {
         Map<String, String> why = skipped(old("exports"));
-        assertThat(why.keySet())
-                .containsExactlyInAnyOrder("/srv/both", "/srv/blank", "/srv/byname", "/srv/secret", "relative");
-        assertThat(why.get("/srv/both")).contains("10.0.0.0/24", "same access options as \"*\"");
-        assertThat(why.get("/srv/blank"))
-                .as("the blank lets everyone write")
-                .contains("client \"*\"", "same access options as \"10.0.0.9\"");
-        assertThat(why.get("/srv/byname")).contains("*.example.com @trusted", "names are not resolved");
+        assertThat(why.keySet()).containsExactlyInAnyOrder("/srv/secret", "relative");
         assertThat(why.get("/srv/secret")).contains("sec=krb5p", "does not support Kerberos");
     }
 
     @Test
     void ganeshasExportsInheritAndAreNamedByTheirPseudoPath() throws Exception {
         List<Import.Item> items = old("ganesha.conf");
-        assertThat(found(items)).extracting(Import.Found::name).containsExactly("/export/vm", "/limited");
+        assertThat(found(items)).extracting(Import.Found::name).containsExactly("/export/vm", "/limited", "/but-one");
         Import.Found images = share(items, "/srv/vm images");
-        assertThat(images.options()).isEqualTo(Map.of("Squash", "No_Root_Squash", "Protocols", "4"));
+        assertThat(images.options())
+                .isEqualTo(Map.of("Squash", "No_Root_Squash", "Protocols", "4", "Mount_Path", "/export/vm"));
         assertThat(images.readOnly()).isFalse();
         assertThat(images.clients()).isEmpty();
         assertThat(images.lost()).containsExactly("transports = TCP");
         Import.Found limited = share(items, "/srv/limited");
         assertThat(limited.clients()).containsExactly("10.0.0.0/24", "10.1.0.7", "127.0.0.1");
         assertThat(limited.readOnly()).isTrue();
-        assertThat(limited.options()).isEqualTo(Map.of("PrivilegedPort", "true"));
+        assertThat(limited.options()).isEqualTo(Map.of("PrivilegedPort", "true", "Mount_Path", "/limited"));
+        assertThat(share(items, "/srv/but-one").options()).containsEntry("Client_Rules", "10.0.0.66(none) *");
 
         Map<String, String> why = skipped(items);
         assertThat(why.get("/srv/ceph")).contains("CEPH");
-        assertThat(why.get("/srv/but-one")).contains("cannot exclude individual clients");
         assertThat(why.get("/srv/nobody")).contains("RO or RW");
-        assertThat(why).containsKey("NFS_CORE_PARAM, LOG");
+        assertThat(why).containsKey("[global] NFS_CORE_PARAM, LOG");
     }
 
     @Test

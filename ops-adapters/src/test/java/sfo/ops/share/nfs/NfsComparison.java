@@ -1,0 +1,169 @@
+package sfo.ops.share.nfs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Stream;
+import sfo.ops.api.Adapter;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.share.AnsweringSharesAdapter;
+import sfo.ops.share.GroupHostLab;
+import sfo.ops.share.importer.ShareImporter;
+import sfo.protocol.control.Import;
+import sfo.protocol.model.Share;
+import sfo.protocol.plan.Facts;
+import sfo.protocol.plan.Resource;
+import sfo.protocol.plan.Resource.NfsServer;
+
+/** Asks a server the same questions as several clients and users, to compare an import with its original. */
+final class NfsComparison {
+    static final List<String> CLIENTS = List.of("10.98.7.1", "10.98.7.2", "10.98.7.130");
+
+    /** Only "port" connects from an unprivileged port. */
+    private static final Map<String, String> USERS =
+            new TreeMap<>(Map.of("root", "&uid=0&gid=0", "user", "&uid=1000&gid=1000", "port", "&uid=1000&gid=1000"));
+
+    private final GroupHostLab lab;
+    private final Path dir;
+    private final Path old;
+    private final String oldPath;
+    private final List<String> directories;
+
+    /**
+     * Creates the directories below {@code dir/old}, each with a file {@code hello} that holds its name.
+     *
+     * @param serverRoot the directory that the original server's paths start from
+     */
+    NfsComparison(GroupHostLab lab, Path dir, Path serverRoot, String... directories) throws Exception {
+        this.lab = lab;
+        this.dir = dir;
+        this.old = dir.resolve("old");
+        this.oldPath = "/" + serverRoot.relativize(old);
+        this.directories = List.of(directories);
+        GroupHostLab.forEveryone(dir);
+        for (String name : directories) {
+            Path directory = Files.createDirectories(old.resolve(name));
+            GroupHostLab.forEveryone(directory);
+            Files.writeString(directory.resolve("hello"), name);
+        }
+        for (String address : CLIENTS.subList(1, CLIENTS.size())) {
+            assertThat(lab.client("ip", "addr", "add", address + "/24", "dev", "eth0")
+                            .ok())
+                    .isTrue();
+        }
+    }
+
+    /** Writes a configuration file in which OLD stands for the parent of the directories. */
+    Path write(String name, String text) throws IOException {
+        return Files.writeString(dir.resolve(name), text.replace("OLD", oldPath));
+    }
+
+    /** The group's server for all exports of the file, none of which may be refused. */
+    NfsServer imported(Path file, boolean kernel) throws HostException {
+        List<Share> shares = new ArrayList<>();
+        for (Import.Item item : ShareImporter.read(file, lab.exec, GroupHostLab.call(20))) {
+            if (item instanceof Import.Found found) {
+                int id = shares.size() + 1;
+                String path = "old" + found.path().substring(oldPath.length());
+                shares.add(new Share(
+                        "s" + id,
+                        found.protocol(),
+                        "tank",
+                        path,
+                        found.readOnly(),
+                        false,
+                        found.clients(),
+                        id,
+                        found.options()));
+            } else {
+                assertThat(((Import.Skipped) item).what()).as("%s", item).startsWith("[global]");
+            }
+        }
+        return new NfsServer(
+                lab.group, shares, GroupHostLab.mounts(dir), dir.resolve(".sfo").toString(), kernel);
+    }
+
+    /** Serves the import, and returns its {@link #answers}. */
+    Map<String, String> answersOf(Adapter<NfsServer> adapter, NfsServer server, String... paths) throws Exception {
+        lab.shut();
+        try {
+            adapter.apply(server, GroupHostLab.call(60));
+            assertThat(adapter.holds(server, adapter.inspect(server, GroupHostLab.call(60))))
+                    .isTrue();
+            new AnsweringSharesAdapter(lab.exec)
+                    .apply(
+                            new Resource.AnsweringShares(lab.group, server.shares(), GroupHostLab.ADDRESS),
+                            GroupHostLab.call(60));
+            return answers(paths);
+        } finally {
+            adapter.revert(server, Facts.NOTHING, GroupHostLab.call(60));
+        }
+    }
+
+    /**
+     * By "CLIENT USER vVERSION PATH": "denied", or the directory that was mounted, followed by "ro" or by the owner of a
+     * file that the user created.
+     */
+    Map<String, String> answers(String... paths) throws Exception {
+        lab.open();
+        Map<String, String> answers = new TreeMap<>();
+        for (String client : CLIENTS) {
+            assertThat(lab.client("ip", "route", "replace", GroupHostLab.ADDRESS, "dev", "eth0", "src", client)
+                            .ok())
+                    .isTrue();
+            for (String user : USERS.keySet()) {
+                for (String path : paths) {
+                    for (int version : List.of(3, 4)) {
+                        answers.put(
+                                client + " " + user + " v" + version + " " + path,
+                                answer(user, version, path.replace("OLD", oldPath)));
+                    }
+                }
+            }
+        }
+        return answers;
+    }
+
+    private String answer(String user, int version, String path) throws Exception {
+        String url = "nfs://" + GroupHostLab.ADDRESS + path + "/%s?version=" + version + USERS.get(user);
+        Exec.Output read = run(user, "nfs-cat", url.formatted("hello"));
+        if (!read.ok()) {
+            return "denied";
+        }
+        assertThat(directories).contains(read.out());
+        Path directory = old.resolve(read.out());
+        String name = UUID.randomUUID().toString();
+        var unused = run(user, "nfs-cp", directory.resolve("hello").toString(), url.formatted(name));
+        Path created = directory.resolve(name);
+        return read.out() + " "
+                + (Files.exists(created) ? id(created, "unix:uid") + ":" + id(created, "unix:gid") : "ro");
+    }
+
+    private Exec.Output run(String user, String... command) throws HostException {
+        Stream<String> prefix = user.equals("port")
+                ? Stream.of("setpriv", "--reuid=1000", "--regid=1000", "--clear-groups")
+                : Stream.of();
+        return lab.client(Stream.concat(prefix, Stream.of(command)).toArray(String[]::new));
+    }
+
+    private static String id(Path file, String attribute) throws IOException {
+        return Integer.toUnsignedString((Integer) Files.getAttribute(file, attribute));
+    }
+
+    /** The differences, as "QUESTION: ORIGINAL, but IMPORTED". */
+    static List<String> differences(Map<String, String> original, Map<String, String> imported) {
+        return original.keySet().stream()
+                .filter(question -> !Objects.equals(original.get(question), imported.get(question)))
+                .map(question -> question + ": " + original.get(question) + ", but " + imported.get(question))
+                .toList();
+    }
+}
