@@ -59,10 +59,12 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
 
     private final Exec exec;
     private final GroupServers servers;
+    private final ClientAddresses addresses;
 
     public KernelNfsAdapter(Exec exec, GroupServers servers) {
         this.exec = exec;
         this.servers = servers;
+        this.addresses = new ClientAddresses(exec);
     }
 
     @Override
@@ -134,7 +136,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
     @Override
     public boolean holds(NfsServer resource, Facts facts) {
         try {
-            KernelExports wanted = KernelExports.of(resource);
+            KernelExports wanted = KernelExports.of(resource, addresses.current(resource));
             return facts.get("running").equals("yes")
                     && facts.get("shares").equals(wanted.text())
                     && facts.get("exports").equals(wanted.names());
@@ -145,9 +147,8 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
 
     @Override
     public void apply(NfsServer resource, Call call) throws HostException {
-        KernelExports wanted = KernelExports.of(resource);
         ShareDirectories.require(resource.shares(), resource.mounts());
-        make(resource, wanted, call);
+        make(resource, KernelExports.of(resource, addresses.lookUp(resource, call)), call);
     }
 
     @Override
@@ -170,8 +171,10 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         if (!inPlace) {
             stop(resource, call);
             start(resource, server, wanted, seen, call);
+            ServerResolver.install(exec, servers, server, resource.shares(), call);
         } else if (!now.get("shares").equals(wanted.text())
                 || !now.get("exports").equals(wanted.names())) {
+            ServerResolver.install(exec, servers, server, resource.shares(), call);
             RunFiles.delete(server.file(READY));
             tables(server, KernelExports.parse(now.get("shares")), wanted);
             call.progress().accept("updating the NFS exports of " + server.group() + " without a restart");

@@ -19,7 +19,6 @@ import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
 import sfo.ops.server.RunFiles;
 import sfo.ops.server.ShareDirectories;
-import sfo.protocol.model.Share;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.NfsServer;
 
@@ -50,10 +49,12 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
 
     private final Exec exec;
     private final GroupServers servers;
+    private final ClientAddresses addresses;
 
     public NfsServerAdapter(Exec exec, GroupServers servers) {
         this.exec = exec;
         this.servers = servers;
+        this.addresses = new ClientAddresses(exec);
     }
 
     @Override
@@ -95,8 +96,8 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
     public boolean holds(NfsServer resource, Facts facts) {
         try {
             return facts.get("running").equals("yes")
-                    && facts.get("config").equals(NfsConf.render(resource))
-                    && facts.get("exports").equals(wanted(resource.shares()));
+                    && facts.get("config").equals(NfsConf.render(resource, addresses.current(resource)))
+                    && facts.get("exports").equals(NfsConf.exports(resource));
         } catch (HostException wrongResource) {
             return false;
         }
@@ -104,10 +105,10 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
 
     @Override
     public void apply(NfsServer resource, Call call) throws HostException {
-        String config = NfsConf.render(resource);
         ShareDirectories.require(resource.shares(), resource.mounts());
+        String config = NfsConf.render(resource, addresses.lookUp(resource, call));
         RunFiles.folder(Path.of(resource.state()), "rwxr-xr-x");
-        make(resource, config, wanted(resource.shares()), call);
+        make(resource, config, NfsConf.exports(resource), call);
     }
 
     /** Records of clients are folders, which Ganesha does not sync: without this a power cut may forget the newest. */
@@ -144,16 +145,19 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         String there = RunFiles.read(server.file(CONF));
         boolean inPlace = servers.listens(server, PORT)
                 && global(loaded).equals(global(config))
+                && NfsConf.isReloadable(loaded, config)
                 && showExports(server, call).ok()
                 && servers.hiddenFrom(server, seen).isEmpty();
         if (!inPlace) {
             start(resource, server, config, seen, call);
+            ServerResolver.install(exec, servers, server, resource.shares(), call);
         } else if (!loaded.equals(config) || !there.equals(config)) {
             if (!there.equals(loaded)) {
                 // after a change that was cut off it may have read either; if this one is, too, it is started anew
                 RunFiles.delete(server.file(LOADED));
             }
             call.progress().accept("updating the NFS exports of " + server.group() + " without a restart");
+            ServerResolver.install(exec, servers, server, resource.shares(), call);
             reload(server, config, call);
         }
         awaitExports(server, exports, call);
@@ -228,14 +232,6 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
                 .results()
                 .filter(export -> !export.group(1).equals("0"))
                 .map((MatchResult export) -> export.group(1) + export.group(2))
-                .collect(Collectors.toCollection(TreeSet::new))
-                .stream()
-                .collect(Collectors.joining(" "));
-    }
-
-    private static String wanted(List<Share> shares) {
-        return shares.stream()
-                .map(share -> share.id() + "/" + share.name())
                 .collect(Collectors.toCollection(TreeSet::new))
                 .stream()
                 .collect(Collectors.joining(" "));
