@@ -18,6 +18,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.share.importer.ShareImporter;
+import sfo.ops.share.nfs.UnresolvedClients;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Import;
 import sfo.protocol.control.Requests;
@@ -81,6 +82,7 @@ final class ShareImport extends Subcommand {
         } catch (HostException e) {
             return Answer.refused("nothing was imported: " + e.getMessage(), List.of());
         }
+        items = UnresolvedClients.onThisHost().withWarnings(items);
         Import.View view = ImportRules.decided(definition, places, items, this::isThere);
         if (view.shares().isEmpty()) {
             return Answer.refused("nothing was imported: no importable shares were found", List.of())

@@ -495,7 +495,7 @@ class CommandRunnerTest {
         assertThat(script.types(agent, typed + " --dry-run")).isZero();
         assertThat(agent.asked).isEmpty();
         assertThat(script.out.toString())
-                .containsPattern("/srv/projects +projects +nfs +tank +projects +read-write +10.0.0.0/24")
+                .containsPattern("/srv/projects\\s+projects +nfs +tank +projects +read-write +10.0.0.0/24")
                 .contains("Not imported", "/home", "--root /=VOLUME", "async; crossmnt")
                 .contains("would be imported");
 
@@ -512,7 +512,15 @@ class CommandRunnerTest {
                         false,
                         false,
                         List.of("10.0.0.0/24", "10.1.0.7"),
-                        Map.of("PrivilegedPort", "true")));
+                        Map.of(
+                                "PrivilegedPort",
+                                "true",
+                                "Anonymous_Uid",
+                                "65534",
+                                "Anonymous_Gid",
+                                "65534",
+                                "Mount_Path",
+                                "/srv/projects")));
         JsonNode body = Json.MAPPER.readTree(json.out.toString()).path("body");
         assertThat(body.path("shares")).hasSameSizeAs(asked.shares());
         assertThat(body.path("skipped").findValuesAsText("what")).contains("/home");

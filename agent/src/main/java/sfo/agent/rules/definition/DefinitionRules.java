@@ -21,6 +21,7 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.MacChoice;
+import sfo.protocol.model.NfsExports;
 import sfo.protocol.model.Nic;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Share;
@@ -387,7 +388,7 @@ public final class DefinitionRules {
             }
             shares.add(n.as(++id));
         }
-        return d.withShares(List.copyOf(shares));
+        return NfsExports.checked(d.withShares(List.copyOf(shares)));
     }
 
     static Invalid noVolume(GroupDefinition d, String volume) {
@@ -418,7 +419,7 @@ public final class DefinitionRules {
                         c.clients().orElse(s.clients()),
                         s.id(),
                         options));
-        return d.withShares(List.copyOf(shares));
+        return NfsExports.checked(d.withShares(List.copyOf(shares)));
     }
 
     public static GroupDefinition withoutShare(GroupDefinition d, Share.Protocol protocol, String name) {

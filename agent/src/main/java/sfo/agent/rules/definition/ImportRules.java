@@ -52,6 +52,7 @@ public final class ImportRules {
         List<Import.Skipped> skipped = new ArrayList<>();
         Set<String> names = d.shares().stream().map(ImportRules::key).collect(Collectors.toCollection(HashSet::new));
         ImportWarnings warnings = new ImportWarnings(d, items);
+        ImportedExports exports = new ImportedExports(d);
         for (Import.Item item : items) {
             if (item instanceof Import.Skipped skip) {
                 skipped.add(skip);
@@ -65,6 +66,7 @@ public final class ImportRules {
                                 "the share's files in directory " + share.path() + " of volume " + share.volume()
                                         + "; copy them there first, or specify their location with --root");
                     }
+                    share = exports.add(share);
                     if (!names.add(key(share.as(1)))) {
                         throw new Invalid(
                                 "name", share.name(), "a name that no other " + share.protocol() + " share uses");
@@ -118,12 +120,11 @@ public final class ImportRules {
 
     /** Of an export: one that its neighbours do not get, and that is the same the next time. */
     private static String name(Import.Found export, String below) {
-        String named = word(export.name());
         String folder = export.path().substring(export.path().lastIndexOf('/') + 1);
-        return named.isEmpty() ? word(below.isEmpty() ? folder : below) : named;
-    }
-
-    private static String word(String path) {
-        return path.replaceAll("[^A-Za-z0-9_.]+", "-").replaceAll("^-|-$", "");
+        return Stream.of(export.name(), below, folder)
+                .map(ImportedExports::name)
+                .filter(name -> !name.isEmpty())
+                .findFirst()
+                .orElse("export");
     }
 }

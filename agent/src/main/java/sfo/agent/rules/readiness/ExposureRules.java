@@ -10,6 +10,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.NfsClient;
+import sfo.protocol.model.NfsExport;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ResourceNames;
 import sfo.protocol.model.Share;
@@ -56,14 +58,25 @@ public final class ExposureRules {
         static Access of(Share share) {
             Map<String, String> options = new TreeMap<>(share.options());
             options.remove("comment");
+            options.keySet().removeAll(NfsExport.OPTIONS);
+            List<NfsClient> rules =
+                    share.protocol() == Share.Protocol.NFS ? NfsExport.of(share).rules() : List.of();
+            List<String> clients = rules.isEmpty()
+                    ? share.clients()
+                    : rules.stream()
+                            .filter(rule -> !rule.denies())
+                            .map(NfsClient::host)
+                            .toList();
             boolean anonymous =
                     share.protocol() == Share.Protocol.NFS || (share.guest() && !options.containsKey("valid users"));
             return new Access(
                     (share.volume() + "/" + share.directory() + "/").replaceAll("/(\\.?/)+", "/"),
                     anonymous,
-                    share.readOnly(),
+                    rules.isEmpty()
+                            ? share.readOnly()
+                            : rules.stream().noneMatch(rule -> rule.settings().containsValue("RW")),
                     // With both lists, Samba admits the clients that are on neither.
-                    options.containsKey("hosts deny") ? List.of() : share.clients(),
+                    options.containsKey("hosts deny") || clients.contains("*") ? List.of() : clients,
                     options);
         }
 
@@ -114,10 +127,14 @@ public final class ExposureRules {
     }
 
     private static boolean contains(String network, String client) {
-        return network(network).contains(network(client));
+        // Names are not resolved here, so a name contains only itself.
+        return network.equals(client)
+                || network(network)
+                        .flatMap(outer -> network(client).map(outer::contains))
+                        .orElse(false);
     }
 
-    private static Cidr network(String text) {
-        return Cidr.parse(text.contains("/") ? text : text + (text.contains(":") ? "/128" : "/32"));
+    private static Optional<Cidr> network(String text) {
+        return new NfsClient(text, Map.of()).network();
     }
 }

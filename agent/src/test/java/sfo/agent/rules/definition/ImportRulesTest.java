@@ -60,7 +60,7 @@ class ImportRulesTest {
             SMB | x          | /tank      | --root /tank=tank:data
             SMB | DOCS       | /srv/x     | no other SMB share
             SMB | My Docs    | /srv/x     | 1 to 80 letters
-            NFS |            | /srv/home  | no other NFS share
+            NFS |            | /srv/home  | share home is mounted there
             SMB | x          | /srv/gone  | directory gone of volume tank
             """)
     void whatCanNotBeTakenSaysWhy(Protocol protocol, String name, String path, String why) {
