@@ -75,7 +75,7 @@ public final class ManyShares implements AutoCloseable {
             onA("target create demo vm --volume tank"
                     + String.join("", Collections.nCopies(disks, " --size " + DISK + "M")));
         }
-        for (String export : List.of("s1", "s" + exports)) {
+        for (String export : List.of("old/s1", "old/s" + exports)) {
             Workload client = lab.nfsClient(export, "records-" + clients.size());
             clients.add(client);
             client.start();
@@ -157,7 +157,7 @@ public final class ManyShares implements AutoCloseable {
 
     /** How many shares and exports a new client finds: those by their list, these by mounting each. */
     public long seen() throws IOException {
-        String mounts = "for name in $(seq " + exports + "); do nfs-ls nfs://$0/s$name >&2 && echo s$name; done";
+        String mounts = "for name in $(seq " + exports + "); do nfs-ls nfs://$0/old/s$name >&2 && echo s$name; done";
         return atClient("smbclient", "-s", "/dev/null", "-N", "-g", "-L", "//" + Lab.ADDRESS)
                         .filter(line -> line.startsWith("Disk|s"))
                         .count()

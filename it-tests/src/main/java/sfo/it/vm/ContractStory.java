@@ -15,6 +15,7 @@ final class ContractStory {
     private static final List<String> TESTS = List.of(
             "sfo.ops.volume.drbd.DrbdPrimaryTest",
             "sfo.ops.share.nfs.KernelNfsServerTest",
+            "sfo.ops.share.nfs.KernelNfsImportTest",
             "sfo.ops.iscsi.KernelIscsiServerTest");
 
     private static final List<String> OF_ZFS = List.of("sfo.ops.volume.snapshot.ZfsSnapshotsTest");

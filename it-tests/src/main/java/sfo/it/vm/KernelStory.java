@@ -97,9 +97,9 @@ final class KernelStory extends VmStory {
         lab.atClient("cd " + lab.folder() + "; at=" + Lab.ADDRESS + " last=" + (last.isEmpty() ? next : last) + " next="
                 + next + "\n" + each("""
                 echo $next$i >letter
-                nfs-cp letter nfs://$at/s$i/nfs-$next
+                nfs-cp letter nfs://$at/old/s$i/nfs-$next
                 got=$(smbclient -s /dev/null -EN //$at/s$i -c "put letter smb-$next; get nfs-$last -" 2>/dev/null)
-                got="$got $(nfs-cat nfs://$at/s$i/smb-$last)"
+                got="$got $(nfs-cat nfs://$at/old/s$i/smb-$last)"
                 [ "$got" = "$last$i $last$i" ] || { echo "share s$i has $got; expected $last$i twice" >&2; exit 1; }
                 """));
         last = next;

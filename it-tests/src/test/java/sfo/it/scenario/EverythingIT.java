@@ -157,12 +157,12 @@ class EverythingIT extends LabStories {
         return exec.run(Call.within(LIMIT), lab.atClient(argv), "").out().strip();
     }
 
-    /** Through every share, by its own protocol. An imported export is named by its path on the volume. */
+    /** Through every share, by its own protocol. An imported export keeps its mount path. */
     private void assertClientsRead(String letter) throws Exception {
         for (int i = 0; i < SHARES; i++) {
-            String export = i == 0 ? "n" : "data-n" + i;
+            String export = i == 0 ? "/n" : SERVED + List.of("tank", "snaps").get(i % 2) + "/data/n" + i;
             String share = i == 0 ? "s" : "s" + i;
-            assertThat(atClient("nfs-cat", "nfs://" + Lab.ADDRESS + "/" + export + "/letter"))
+            assertThat(atClient("nfs-cat", "nfs://" + Lab.ADDRESS + export + "/letter"))
                     .as(export)
                     .isEqualTo(letter);
             assertThat(letterBySmb(share)).as(share).isEqualTo(letter);
