@@ -495,7 +495,7 @@ class CommandRunnerTest {
         assertThat(script.types(agent, typed + " --dry-run")).isZero();
         assertThat(agent.asked).isEmpty();
         assertThat(script.out.toString())
-                .containsPattern("/srv/projects\\s+projects +nfs +tank +projects +read-write +10.0.0.0/24")
+                .containsPattern("/srv/projects\\s+projects +nfs +tank +projects +read-write\\s+10.0.0.0/24")
                 .contains("Not imported", "/home", "--root /=VOLUME", "async; crossmnt")
                 .contains("would be imported");
 
