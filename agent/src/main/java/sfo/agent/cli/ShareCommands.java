@@ -110,7 +110,7 @@ final class ShareCommands extends CommandGroup {
                 "Examples:",
                 "  sfo share create g1 docs --smb --volume tank --path docs",
                 "  sfo share create g1 build --nfs --volume tank --path build --client 10.77.0.0/24 --read-only",
-                "  sfo share create g1 vm --nfs --path vm --mount-path /srv/vm --client '10.0.0.5(rw,no_root_squash)'"
+                "  sfo share create g1 vm --nfs --path vm --mount-path /srv/vm --client \"10.0.0.5(rw,no_root_squash)\""
             })
     static final class Create extends OnShare {
         @Option(
@@ -222,7 +222,7 @@ final class ShareCommands extends CommandGroup {
                 "Examples:",
                 "  sfo share set g1 docs --read-only",
                 "  sfo share set g1 docs --read-write --client 10.77.0.0/24 --client 10.78.0.5",
-                "  sfo share set g1 vm --client '10.0.0.5(rw)' --client '*.example.com(ro)'",
+                "  sfo share set g1 docs --nfs --client \"10.0.0.5(rw)\" --client \"*.example.com(ro)\"",
                 "  sfo share set g1 docs --everyone"
             })
     static final class SetVerb extends OnShare {

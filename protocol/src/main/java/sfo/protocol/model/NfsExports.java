@@ -115,6 +115,12 @@ public final class NfsExports {
         if (mount.path.equals("/") && !mount.v4) {
             throw new Invalid("mount path", "/", "another path, or the same path for NFSv4");
         }
+        if (mount.path.equals("/") && mount.v3 && kernel) {
+            throw new Invalid(
+                    "mount path",
+                    "/",
+                    "another path with the kernel NFS server, which allows / only for NFSv4; see --mount-path-v4");
+        }
         for (String outer : ancestors(mount.path)) {
             Mount other = mounts.get(outer);
             if (other != null) {

@@ -112,6 +112,13 @@ class NfsExportsTest {
     }
 
     @Test
+    void theKernelServerHasARootExportOnlyForNfsV4() {
+        assertThat(NfsExports.of(List.of(share(1, "a /a /")), true).all()).hasSize(1);
+        assertThatThrownBy(() -> NfsExports.of(List.of(share(1, "a / /")), true))
+                .hasMessageContaining("only for NFSv4");
+    }
+
+    @Test
     void theSecondExportIdMustBeFree() {
         assertThatThrownBy(() -> NfsExports.of(List.of(share(1, "a /a /x"), share(65535, "b /b /b")), false))
                 .hasMessageContaining("export ID 65535 is in use");

@@ -109,16 +109,10 @@ class KernelNfsImportTest {
     }
 
     @Test
-    void theKernelServerHasAnExportAtTheRootAndOneWithTwoPaths() throws Exception {
+    void aRunningKernelServerMovesAnExportToTwoNewPaths() throws Exception {
         NfsComparison all = new NfsComparison(lab, dir, dir, "top");
         KernelNfsAdapter kernel = new KernelNfsAdapter(lab.exec, servers);
-        kernel.apply(server(NfsExport.MOUNT_PATH, "/"), call(60));
-        lab.open();
-        for (int version : List.of(3, 4)) {
-            assertThat(lab.client("nfs-cat", "nfs://" + GroupHostLab.ADDRESS + "//hello?version=" + version)
-                            .out())
-                    .isEqualTo("top");
-        }
+        kernel.apply(server(NfsExport.MOUNT_PATH, "/a"), call(60));
         assertThat(all.answersOf(
                         kernel, server(NfsExport.MOUNT_PATH, "/a/b", NfsExport.MOUNT_PATH_V4, "/c"), "/a/b", "/c"))
                 .containsEntry("10.98.7.1 user v3 /a/b", "top 1000:1000")
