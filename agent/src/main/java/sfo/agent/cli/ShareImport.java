@@ -19,6 +19,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.share.importer.ShareImporter;
+import sfo.ops.share.nfs.UnresolvedClients;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Import;
@@ -93,6 +94,7 @@ final class ShareImport extends Subcommand {
         } catch (HostException e) {
             return Answer.refused("nothing was imported: " + e.getMessage(), List.of());
         }
+        items = UnresolvedClients.onThisHost().withWarnings(items);
         Import.View view = ImportRules.decided(definition, places, items, this::exists, createDirectories);
         if (view.shares().isEmpty()) {
             String why = view.found() == 0 ? "the files contain no shares" : count(view) + " can be imported";

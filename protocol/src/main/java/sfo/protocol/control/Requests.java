@@ -1,5 +1,7 @@
 package sfo.protocol.control;
 
+import sfo.protocol.model.Names;
+
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.net.InetAddress;
 import java.util.List;
@@ -150,6 +152,9 @@ public final class Requests {
             Map<String, String> options) {
         /** @throws sfo.protocol.model.Invalid if it breaks a rule of shares */
         public Share as(int id) {
+            if (protocol == Share.Protocol.SMB) {
+                Names.smbPath(path);
+            }
             return new Share(name, protocol, volume, path, readOnly, guest, clients, id, options);
         }
     }

@@ -91,11 +91,7 @@ public final class Names {
      * @return {@code value}, unchanged
      */
     public static String smbPath(String value) {
-        if (value.startsWith("/")
-                || List.of(value.split("/")).contains("..")
-                || value.chars().anyMatch(c -> c < ' ')) {
-            throw new Invalid("path", value, "a path below the volume's root, without '..' or control characters");
-        }
+        storedSmbPath(value);
         if (!SmbVariables.onlyOf(value, SmbVariables.IN_PATHS)) {
             throw new Invalid(
                     "path",
@@ -111,6 +107,15 @@ public final class Names {
                             + " the group's internal files. In an import, use --root /OLD=VOLUME:homes");
         }
         return value;
+    }
+
+    /** Accepts any variable: the first release journaled a share before its server rejected the path. */
+    static void storedSmbPath(String value) {
+        if (value.startsWith("/")
+                || List.of(value.split("/")).contains("..")
+                || value.chars().anyMatch(c -> c < ' ')) {
+            throw new Invalid("path", value, "a path below the volume's root, without '..' or control characters");
+        }
     }
 
     /** @throws Invalid unless {@code value} stays below its base directory and fits on one line of a configuration file */

@@ -31,7 +31,7 @@ public record Share(
     public Share {
         if (protocol == Protocol.SMB) {
             Names.smbShare(name);
-            Names.smbPath(path);
+            Names.storedSmbPath(path);
         } else {
             Names.share(name);
             Names.path(path);

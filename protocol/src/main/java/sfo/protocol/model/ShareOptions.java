@@ -55,7 +55,7 @@ public final class ShareOptions {
             "Squash");
 
     private static final Pattern FIRST_RELEASE_NAME =
-            Pattern.compile("(?!(?i:homes)$)[A-Za-z0-9]([A-Za-z0-9_.-]{0,78}[A-Za-z0-9])?");
+            Pattern.compile("(?!(?i:homes|ipc)$)[A-Za-z0-9]([A-Za-z0-9_.-]{0,78}[A-Za-z0-9])?");
     private static final Pattern FIRST_RELEASE_TEXT = Pattern.compile("[^%\\\\\"$`{};#]*");
     private static final Pattern FIRST_RELEASE_CLIENT = Pattern.compile("[0-9./]+|[0-9A-Fa-f.]*:[0-9A-Fa-f:./]*");
     private static final Pattern ACCOUNT_LIST =

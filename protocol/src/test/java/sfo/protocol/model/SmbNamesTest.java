@@ -1,5 +1,8 @@
 package sfo.protocol.model;
 
+import sfo.protocol.control.Requests;
+import org.junit.jupiter.api.Test;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class SmbNamesTest {
     private static Share share(String name, Share.Protocol protocol, String path) {
-        return new Share(name, protocol, "tank", path, false, false, List.of(), 1, Map.of());
+        return new Requests.NewShare(name, protocol, "tank", path, false, false, List.of(), Map.of()).as(1);
     }
 
     @ParameterizedTest
@@ -37,5 +40,10 @@ class SmbNamesTest {
     @ValueSource(strings = {"%S", "./%U", "a/%m", "a/%H", "a/../%S", "a\nb"})
     void refusesAPathThatCouldLeaveItsDirectory(String path) {
         assertThatThrownBy(() -> share("a", Share.Protocol.SMB, path)).isInstanceOf(Invalid.class);
+    }
+
+    @Test
+    void aPathThatTheFirstReleaseJournaledAndThenRejectedStillLoads() {
+        assertThat(new Share("x", Share.Protocol.SMB, "tank", "%m", false, false, List.of(), 1, Map.of()).path()).isEqualTo("%m");
     }
 }

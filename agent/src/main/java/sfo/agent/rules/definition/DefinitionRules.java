@@ -22,6 +22,7 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.MacChoice;
+import sfo.protocol.model.NfsExports;
 import sfo.protocol.model.Nic;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Share;
@@ -391,7 +392,7 @@ public final class DefinitionRules {
             }
             shares.add(share);
         }
-        return ShareLimits.sendable(d.withShares(List.copyOf(shares)));
+        return ShareLimits.sendable(NfsExports.checked(d.withShares(List.copyOf(shares))));
     }
 
     static Invalid noVolume(GroupDefinition d, String volume) {
@@ -422,7 +423,7 @@ public final class DefinitionRules {
                         c.clients().orElse(s.clients()),
                         s.id(),
                         options));
-        return ShareLimits.sendable(d.withShares(List.copyOf(shares)));
+        return ShareLimits.sendable(NfsExports.checked(d.withShares(List.copyOf(shares))));
     }
 
     public static GroupDefinition withoutShare(GroupDefinition d, Share.Protocol protocol, String name) {

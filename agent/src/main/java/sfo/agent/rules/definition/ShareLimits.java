@@ -13,7 +13,8 @@ public final class ShareLimits {
     /** Of the compressed definition. A message between agents has at most 256 KiB. */
     static final int MAX_BYTES = 200 << 10;
 
-    private static final int MAX_ID = 65_535;
+    /** The upper half of the 16-bit export IDs is for the second mount path of an export. */
+    private static final int MAX_ID = 32_767;
 
     private ShareLimits() {}
 
@@ -25,7 +26,7 @@ public final class ShareLimits {
                     group.shares().size() + more,
                     "at most " + MAX_SHARES + " in one group; divide the shares among several groups");
         }
-        if (group.lastShareId() + more > MAX_ID) {
+        if (more > 0 && group.lastShareId() + more > MAX_ID) {
             throw new Invalid(
                     "share ID",
                     group.lastShareId() + more,

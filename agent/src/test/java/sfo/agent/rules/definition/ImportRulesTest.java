@@ -61,7 +61,7 @@ class ImportRulesTest {
             SMB | x          | /tank      | --root /tank=tank:data
             SMB | DOCS       | /srv/x     | no other SMB share
             SMB | My/Docs    | /srv/x     | an SMB share name
-            NFS |            | /srv/home  | no other NFS share
+            NFS |            | /srv/home  | share home is mounted there
             SMB | x          | /srv/gone  | directory tank:gone does not exist
             """)
     void whatCanNotBeTakenSaysWhy(Protocol protocol, String name, String path, String why) {

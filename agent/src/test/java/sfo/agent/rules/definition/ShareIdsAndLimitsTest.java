@@ -48,7 +48,7 @@ class ShareIdsAndLimitsTest {
     @Test
     void runningOutOfIdsIsExplained() {
         GroupDefinition spent =
-                Sample.group().withShares(List.of(Sample.nfs("x", 65_535))).withShares(List.of());
+                Sample.group().withShares(List.of(Sample.nfs("x", 32_767))).withShares(List.of());
         assertThatThrownBy(() -> withExport(spent, "y")).hasMessageContaining("never reused");
     }
 

@@ -1,5 +1,8 @@
 package sfo.ops.share.smb;
 
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Names;
+
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -136,6 +139,11 @@ public final class SmbConf {
     }
 
     private static String path(Share share, Map<String, String> mounts) throws HostException {
+        try {
+            Names.smbPath(share.path());
+        } catch (Invalid e) {
+            throw new HostException("share " + share.name() + ": " + e.getMessage(), e);
+        }
         Path fixed = ShareDirectories.of(share, mounts);
         String variable = share.path().isEmpty()
                 ? ""
