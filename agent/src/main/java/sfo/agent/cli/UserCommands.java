@@ -105,9 +105,21 @@ final class UserCommands extends CommandGroup {
         @Nullable
         String passdb;
 
+        @Option(
+                names = "--server-sid",
+                paramLabel = "SID",
+                description =
+                        "With --passdb: the other server's SID, as shown there by: net getlocalsid. The user keeps its"
+                                + " SID, so that Windows ACLs stay valid. Use it for the group's first user, before its first SMB share.")
+        @Nullable
+        String serverSid;
+
         private Password secret() {
+            if (serverSid != null && (passdb == null || !serverSid.matches("S-1-5-21(-\\d{1,10}){3}"))) {
+                throw new Invalid("--server-sid", serverSid, "a SID such as S-1-5-21-11-22-33, together with --passdb");
+            }
             if (passdb != null) {
-                return new Password.Copied(session().console.folder().resolve(passdb));
+                return new Password.Copied(session().console.folder().resolve(passdb), Optional.ofNullable(serverSid));
             }
             return noPassword ? new Password.None() : new Password.Typed(password.read(session(), name));
         }

@@ -31,8 +31,11 @@ public interface UserOperations {
             }
         }
 
-        /** @param database the {@code passdb.tdb} of another server */
-        record Copied(Path database) implements Password {}
+        /**
+         * @param database the {@code passdb.tdb} of another server
+         * @param serverSid that server's SID, if the user is to keep its own
+         */
+        record Copied(Path database, Optional<String> serverSid) implements Password {}
     }
 
     /** The body is a list of {@link UserView}. */

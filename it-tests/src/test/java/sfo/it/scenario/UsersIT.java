@@ -93,6 +93,23 @@ class UsersIT extends AdminScenario {
         assertThat(highestId()).isEqualTo(removed + 2);
     }
 
+    @Test
+    void aUserWhoMovesInKeepsItsSid() throws Exception {
+        shell("a", "useradd -u 4001 old; mkdir -p /var/lib/samba/private");
+        shell("a", "printf 'old\\nold\\n' | pdbedit -s /dev/null -b tdbsam:/run/old.tdb -a -t -u old -U 1234");
+        String command = "user add demo old --passdb /run/old.tdb --server-sid S-1-5-21-11-22-33";
+        assertThat(expect(3, "a", command).text()).contains("has another SID");
+        expect(0, "a", "share destroy demo s");
+        expect(0, "a", command);
+        expect(0, "a", "share create demo team --smb");
+        sfo.await("b", "b knows the share", LIMIT, status -> status.toString().contains("team"));
+        fail("a", "b");
+        mustFailover();
+        List<String> lookup =
+                List.of("rpcclient", "-s", "/dev/null", "-U", "old%old", Lab.ADDRESS, "-c", "lookupnames old");
+        assertThat(exec.need(Call.within(LIMIT), lab.atClient(lookup), "")).contains("S-1-5-21-11-22-33-1234");
+    }
+
     private int highestId() throws IOException {
         return expect(0, "a", "share list demo").json().findValues("id").stream()
                 .mapToInt(JsonNode::asInt)

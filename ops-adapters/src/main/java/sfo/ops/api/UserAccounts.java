@@ -39,8 +39,16 @@ public interface UserAccounts {
     /** The users in another server's {@code passdb.tdb}. */
     Set<String> usersIn(Path database, String group, Path state, Call call) throws HostException;
 
-    /** Copies a user's password hash and account flags from another server's {@code passdb.tdb}, durably. */
-    void copyPassword(Path database, String group, Path state, String user, Call call) throws HostException;
+    /**
+     * Copies a user's password hash and account flags from another server's {@code passdb.tdb}, durably.
+     *
+     * @param keepRid whether the user keeps the last part of its SID
+     */
+    void copyPassword(Path database, boolean keepRid, String group, Path state, String user, Call call)
+            throws HostException;
+
+    /** Gives the group's SMB server this SID. Refused if it has another one, and has users or is running. */
+    void setServerSid(String group, Path state, String sid, Call call) throws HostException;
 
     /** Deletes a user from the group's Samba database, if it is there, and ends its sessions. */
     void removePassword(String group, Path state, String user, Call call) throws HostException;

@@ -130,8 +130,14 @@ final class LinuxUsers implements UserAccounts {
     }
 
     @Override
-    public void copyPassword(Path database, String group, Path state, String user, Call call) throws HostException {
-        passwords.copy(database, group, state, user, call);
+    public void copyPassword(Path database, boolean keepRid, String group, Path state, String user, Call call)
+            throws HostException {
+        passwords.copy(database, keepRid, group, state, user, call);
+    }
+
+    @Override
+    public void setServerSid(String group, Path state, String sid, Call call) throws HostException {
+        passwords.setSid(group, state, sid, call);
     }
 
     @Override

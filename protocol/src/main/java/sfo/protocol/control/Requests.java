@@ -1,7 +1,5 @@
 package sfo.protocol.control;
 
-import sfo.protocol.model.Names;
-
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.net.InetAddress;
 import java.util.List;
@@ -12,6 +10,7 @@ import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Domain;
 import sfo.protocol.model.Lease;
 import sfo.protocol.model.Mac;
+import sfo.protocol.model.Names;
 import sfo.protocol.model.Nic;
 import sfo.protocol.model.Route;
 import sfo.protocol.model.Share;

@@ -1,16 +1,15 @@
 package sfo.protocol.model;
 
-import sfo.protocol.control.Requests;
-import org.junit.jupiter.api.Test;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import sfo.protocol.control.Requests;
 
 class SmbNamesTest {
     private static Share share(String name, Share.Protocol protocol, String path) {
@@ -44,6 +43,7 @@ class SmbNamesTest {
 
     @Test
     void aPathThatTheFirstReleaseJournaledAndThenRejectedStillLoads() {
-        assertThat(new Share("x", Share.Protocol.SMB, "tank", "%m", false, false, List.of(), 1, Map.of()).path()).isEqualTo("%m");
+        assertThat(new Share("x", Share.Protocol.SMB, "tank", "%m", false, false, List.of(), 1, Map.of()).path())
+                .isEqualTo("%m");
     }
 }

@@ -102,6 +102,6 @@ public final class ShareAccess {
         }
         return share.options().containsKey("valid users") || share.options().containsKey("invalid users")
                 ? "any address"
-                : "everyone";
+                : share.protocol() == Share.Protocol.SMB && !share.guest() ? "any user" : "everyone";
     }
 }

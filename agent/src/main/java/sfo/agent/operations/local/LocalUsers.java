@@ -21,6 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.operations.UserOperations;
+import sfo.agent.operations.UserOperations.Password;
 import sfo.agent.operations.UserOperations.UserView;
 import sfo.agent.rules.definition.UserRules;
 import sfo.agent.rules.readiness.AccountRules;
@@ -88,7 +89,7 @@ final class LocalUsers implements UserOperations {
         return onActive(
                 asked.group(),
                 now -> decide(keys, (here, known) -> UserRules.made(now, asked, here, known))
-                        .thenCompose(user -> needAvailable(now, user, password))
+                        .thenCompose(user -> prepareCopy(now, user, password))
                         .thenCompose(user -> define(
                                 now,
                                 user,
@@ -112,12 +113,16 @@ final class LocalUsers implements UserOperations {
                                 define(now, user, d -> UserRules.replacing(d, user), done, new Password.None(), by)));
     }
 
-    private CompletionStage<GroupUser> needAvailable(GroupDefinition group, GroupUser user, Password password) {
+    private CompletionStage<GroupUser> prepareCopy(GroupDefinition group, GroupUser user, Password password) {
         return onHost((accounts, call) -> {
             if (password instanceof Password.Copied copied
                     && !accounts.usersIn(copied.database(), group.name(), state(group), call)
                             .contains(user.name())) {
                 throw new HostException(copied.database() + " has no user " + user.name() + ". No changes were made.");
+            }
+            if (password instanceof Password.Copied copied && copied.serverSid().isPresent()) {
+                accounts.setServerSid(
+                        group.name(), state(group), copied.serverSid().get(), call);
             }
             return user;
         });
@@ -178,7 +183,13 @@ final class LocalUsers implements UserOperations {
                     if (password instanceof Password.Typed typed) {
                         accounts.setPassword(group.name(), state(group), user.name(), typed.text(), call);
                     } else if (password instanceof Password.Copied copied) {
-                        accounts.copyPassword(copied.database(), group.name(), state(group), user.name(), call);
+                        accounts.copyPassword(
+                                copied.database(),
+                                copied.serverSid().isPresent(),
+                                group.name(),
+                                state(group),
+                                user.name(),
+                                call);
                     }
                     return done;
                 })

@@ -28,7 +28,8 @@ public final class AccountRules {
     public static final String DIFFERS = "ACCOUNT-DIFFERS";
 
     private static final String FORCED = "force ";
-    private static final Set<String> LISTS = Set.of("valid users", "invalid users", "read list", "write list", "admin users");
+    private static final Set<String> LISTS =
+            Set.of("valid users", "invalid users", "read list", "write list", "admin users");
     /** As Samba reads lists: names with spaces are quoted. */
     private static final Pattern NAME = Pattern.compile("([@+&]*)(?:\"([^\"]+)\"|([^\\s,;\"]+))");
 

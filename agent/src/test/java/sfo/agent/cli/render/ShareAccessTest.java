@@ -18,10 +18,10 @@ class ShareAccessTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             valid users | alice | any address; valid users = alice
-            write list | alice | everyone; write list = alice
+            write list | alice | any user; write list = alice
             hosts deny | 10.0.0.5 | any address except 10.0.0.5
             hosts deny | ALL | nobody
-            comment | Letters | everyone
+            comment | Letters | any user
             """)
     void showsTheAccessLists(String key, String value, String shown) {
         Share share = new Share("s", Share.Protocol.SMB, "tank", "s", false, false, List.of(), 1, Map.of(key, value));

@@ -61,7 +61,7 @@ final class SmbModuleImport {
                 kept.add(module);
                 if (module.equals("acl_xattr")) {
                     warnings.add("Windows ACLs hold only if the files were copied with their extended attributes"
-                            + " (rsync -aAX, as root) and the accounts keep their SIDs.");
+                            + " (rsync -aAX, as root) and the accounts keep their SIDs (see: sfo user add --help).");
                 }
                 continue;
             }

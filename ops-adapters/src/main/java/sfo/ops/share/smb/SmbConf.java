@@ -1,8 +1,5 @@
 package sfo.ops.share.smb;
 
-import sfo.protocol.model.Invalid;
-import sfo.protocol.model.Names;
-
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,6 +16,8 @@ import sfo.ops.api.HostException;
 import sfo.ops.server.GroupServers.Server;
 import sfo.ops.server.RunFiles;
 import sfo.ops.server.ShareDirectories;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Names;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.SmbModules;
 import sfo.protocol.model.SmbVariables;

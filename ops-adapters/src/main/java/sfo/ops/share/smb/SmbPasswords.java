@@ -9,8 +9,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
@@ -56,12 +58,49 @@ public final class SmbPasswords {
         return names(run(group, state, "", call, "pdbedit", "-s", "--backend=" + backend(database, group), "--list"));
     }
 
-    /**
-     * Goes through the format of smbpasswd(5), which has no RID, because the old RID may be in use here. pdbedit reports
-     * success even if it copies nothing.
-     */
-    public synchronized void copy(Path database, String group, Path state, String user, Call call)
+    /** pdbedit cannot copy from one tdb file to another, and reports success even if it copies nothing. */
+    public synchronized void copy(Path database, boolean keepRid, String group, Path state, String user, Call call)
             throws HostException {
+        Optional<String> sid = keepRid ? Optional.of(unusedSid(database, group, state, user, call)) : Optional.empty();
+        String source = withoutRid(database, group, state, user, call);
+        String output = run(group, state, "", call, "pdbedit", "-s", "--import=" + source, "--user=" + user);
+        if (!users(group, state, call).contains(user)) {
+            throw new HostException("pdbedit did not copy user " + user + " from " + database + ": " + output.strip());
+        }
+        if (sid.isPresent()) {
+            run(group, state, "", call, "pdbedit", "-s", "--modify", "--user=" + user, "-U", sid.get());
+        }
+        exec.need(call, "sync", "--file-system", state.toString());
+    }
+
+    private String unusedSid(Path database, String group, Path state, String user, Call call) throws HostException {
+        String sid = sids(run(
+                        group,
+                        state,
+                        "",
+                        call,
+                        "pdbedit",
+                        "-s",
+                        "--backend=" + backend(database, group),
+                        "-Lv",
+                        "--user=" + user))
+                .findFirst()
+                .orElseThrow(() -> new HostException(database + " has no SID for user " + user));
+        if (!users(group, state, call).contains(user)
+                && sids(run(group, state, "", call, "pdbedit", "-s", "-Lv")).anyMatch(sid::equals)) {
+            throw new HostException("another user of group " + group + " already has the SID " + sid);
+        }
+        return sid;
+    }
+
+    private static Stream<String> sids(String listing) {
+        return listing.lines()
+                .filter(line -> line.startsWith("User SID:"))
+                .map(line -> line.substring(line.indexOf(':') + 1).strip());
+    }
+
+    /** The format of smbpasswd(5) has no RID, so Samba derives one from the Unix ID. */
+    private String withoutRid(Path database, String group, Path state, String user, Call call) throws HostException {
         String entry = run(
                 group,
                 state,
@@ -75,11 +114,21 @@ public final class SmbPasswords {
                 "--user=" + user);
         Path file = scratch(group).resolve("smbpasswd");
         RunFiles.write(file, entry);
-        String output = run(group, state, "", call, "pdbedit", "-s", "--import=smbpasswd:" + file);
-        if (!users(group, state, call).contains(user)) {
-            throw new HostException("pdbedit did not copy user " + user + " from " + database + ": " + output.strip());
+        return "smbpasswd:" + file;
+    }
+
+    public synchronized void setSid(String group, Path state, String sid, Call call) throws HostException {
+        boolean inUse = !users(group, state, call).isEmpty()
+                || !servers.processes(servers.server(group, "smb")).isEmpty();
+        if (!inUse) {
+            run(group, state, "", call, "net", "-s", "setlocalsid", sid);
+        } else if (!run(group, state, "", call, "net", "-s", "getlocalsid")
+                .strip()
+                .endsWith(" " + sid)) {
+            throw new HostException(
+                    "group " + group + " has another SID, which cannot change while the group has SMB shares or"
+                            + " users with passwords. No changes were made. Remove those first, or omit --server-sid");
         }
-        exec.need(call, "sync", "--file-system", state.toString());
     }
 
     /** A copy for the next {@link #run}, because pdbedit converts an older database in place. */
