@@ -108,7 +108,7 @@ class CommandRunnerTest {
             group set g1 --lease 5 -m auto          | --lease                 | one change at a time
             group set g1 --lease 5                  | a lease of 5 s          | -y
             status g9                               | "g9"                    | one of g1
-            share create g1 a/b --smb --volume tank | "a/b"                   | 1 to 80 letters
+            share create g1 a/b --smb --volume tank | "a/b"                   | an SMB share name
             share create g1 x --smb --volume tonk   | "tonk"                  | one of tank
             share create g1 x --volume tank         | protocol                | --smb or --nfs
             share create g1 x --smb --path ../etc   | "../etc"                | below the volume's root
