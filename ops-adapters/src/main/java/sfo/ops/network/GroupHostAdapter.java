@@ -17,11 +17,13 @@ final class GroupHostAdapter implements Adapter<GroupHost> {
 
     private final Ip ip;
     private final Announcer announcer;
+    private final HostLink hostLink;
     private final Needs needs;
 
-    GroupHostAdapter(Ip ip, Announcer announcer, Needs needs) {
+    GroupHostAdapter(Ip ip, Announcer announcer, HostLink hostLink, Needs needs) {
         this.ip = ip;
         this.announcer = announcer;
+        this.hostLink = hostLink;
         this.needs = needs;
     }
 
@@ -73,6 +75,9 @@ final class GroupHostAdapter implements Adapter<GroupHost> {
             return;
         }
         announcer.stop(host);
+        for (String slot : List.of("fo0", "fo1")) {
+            hostLink.remove(resource.group(), slot, call);
+        }
         if (host.isSound()) {
             endProcesses(host, call);
         }

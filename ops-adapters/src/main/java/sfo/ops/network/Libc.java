@@ -28,6 +28,7 @@ final class Libc {
 
     static final int EAGAIN = 11;
     static final int EINTR = 4;
+    static final int ENODEV = 19;
     static final int ENOBUFS = 105;
 
     static {

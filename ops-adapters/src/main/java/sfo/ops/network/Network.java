@@ -26,6 +26,8 @@ public final class Network implements AutoCloseable {
 
     private final LeaseAdapter lease;
     private final LinkWatch linkWatch;
+    private final HostLink hostLink;
+    private final OpenInterfaceAdapter open;
     private final Connections connections = new Connections();
 
     /** @param host where the appliance's NICs are: {@link Namespace#OWN}, but for tests */
@@ -35,18 +37,20 @@ public final class Network implements AutoCloseable {
         this.needs = new Needs(exec);
         this.lease = new LeaseAdapter(exec);
         this.linkWatch = new LinkWatch(ip, host);
+        this.hostLink = new HostLink(ip, host);
+        this.open = new OpenInterfaceAdapter(ip, announcer, hostLink, needs);
     }
 
     /** Of group host, free address, the closed interface, its lease, the raised one and the open one; to be called once. */
     public List<Adapter<? extends Resource>> adapters() {
         FreeAddressAdapter free = new FreeAddressAdapter(ip, host, needs);
         return List.of(
-                new GroupHostAdapter(ip, announcer, needs),
+                new GroupHostAdapter(ip, announcer, hostLink, needs),
                 free,
                 new ClosedInterfaceAdapter(ip, host, announcer, free, needs),
                 lease,
                 new RaisedInterfaceAdapter(ip, host, needs),
-                new OpenInterfaceAdapter(ip, announcer, needs));
+                open);
     }
 
     /** What all of it lacks on this host. */
@@ -68,7 +72,7 @@ public final class Network implements AutoCloseable {
         linkWatch.start(listener);
     }
 
-    /** The failover interfaces of a served group whose NIC is missing or has no carrier. */
+    /** The failover interfaces of a served group whose NIC is missing or has no carrier, or that the host cannot reach. */
     public List<Reason> deadLinks(GroupDefinition group, String appliance, Call call) throws HostException {
         List<Reason> found = new ArrayList<>();
         for (FailoverInterface slot : group.interfaces()) {
@@ -86,6 +90,14 @@ public final class Network implements AutoCloseable {
                         "clients cannot reach " + slot.slot() + ": NIC " + nic.device() + " of " + appliance
                                 + " is missing or has no carrier",
                         "bring the NIC up; the interface is then restored automatically"));
+            } else {
+                open.hostLinkFault(group.name(), slot.slot())
+                        .ifPresent(fault -> found.add(new Reason(
+                                "NOT-SERVED",
+                                Reason.Weight.WARNS,
+                                "clients on " + appliance + " itself cannot reach " + slot.slot() + ": " + fault,
+                                "correct this on " + appliance
+                                        + "; the agent retries. Other clients are not affected")));
             }
         }
         return found;

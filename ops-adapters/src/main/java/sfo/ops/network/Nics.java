@@ -26,7 +26,7 @@ final class Nics {
     List<NicView> survey(Call call) throws HostException {
         Survey survey = look(call);
         return survey.links().stream()
-                .filter(Ip.Link::ethernet)
+                .filter(link -> link.ethernet() && !HostLink.is(link))
                 .map(link -> new NicView(
                         link.name(),
                         link.mac(),
@@ -50,8 +50,10 @@ final class Nics {
                 return link;
             }
         }
-        List<String> there =
-                links.stream().filter(Ip.Link::ethernet).map(Ip.Link::name).toList();
+        List<String> there = links.stream()
+                .filter(link -> link.ethernet() && !HostLink.is(link))
+                .map(Ip.Link::name)
+                .toList();
         throw new HostException("NIC " + device + " for " + slot + " does not exist on this appliance (available NICs: "
                 + (there.isEmpty() ? "none" : String.join(", ", there))
                 + "); install the NIC, or choose another one with the --nic option of: sfo group set");
@@ -88,7 +90,7 @@ final class Nics {
                 return Optional.of("has the address " + link.given().get(0));
             }
             for (Ip.Link other : links) {
-                if (other.parentName().equals(link.name()) && !PAIRS.contains(other.kind())) {
+                if (other.parentName().equals(link.name()) && !PAIRS.contains(other.kind()) && !HostLink.is(other)) {
                     return Optional.of("carries " + other.name());
                 }
                 if (other.master().equals(link.name())) {

@@ -5,7 +5,12 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -19,16 +24,22 @@ import sfo.protocol.plan.Resource.OpenInterface;
 
 /** Announced, then given its routes, with which clients are served; after that nothing fails it. Their old connections are reset. */
 final class OpenInterfaceAdapter implements Adapter<OpenInterface> {
+    private static final Logger LOG = LoggerFactory.getLogger(OpenInterfaceAdapter.class);
     private static final String STATE = "state";
     private static final String ROUTES = "routes";
 
     private final Ip ip;
     private final Announcer announcer;
+    private final HostLink hostLink;
     private final Needs needs;
 
-    OpenInterfaceAdapter(Ip ip, Announcer announcer, Needs needs) {
+    /** Why a host link could not be set up, by the link's name. */
+    private final Map<String, String> hostLinkFaults = new ConcurrentHashMap<>();
+
+    OpenInterfaceAdapter(Ip ip, Announcer announcer, HostLink hostLink, Needs needs) {
         this.ip = ip;
         this.announcer = announcer;
+        this.hostLink = hostLink;
         this.needs = needs;
     }
 
@@ -99,6 +110,30 @@ final class OpenInterfaceAdapter implements Adapter<OpenInterface> {
         } catch (HostException e) {
             call.progress().accept("failed to reset old client connections: " + e.getMessage());
         }
+        connectHost(resource, call);
+    }
+
+    /**
+     * The host link is no part of the facts, and its failure fails no step: the repair of an interface interrupts all clients.
+     * The resets are repeated, so they reach the host's own old connections too.
+     */
+    private void connectHost(OpenInterface resource, Call call) {
+        String slot = resource.definition().slot();
+        String name = HostLink.name(resource.group(), slot);
+        try {
+            hostLink.connect(resource, call);
+            hostLinkFaults.remove(name);
+        } catch (HostException e) {
+            String fault = String.valueOf(e.getMessage());
+            if (hostLinkFaults.put(name, fault) == null) {
+                LOG.warn("this appliance cannot reach {} of {}: {}", slot, resource.group(), fault);
+            }
+            call.progress().accept("this appliance itself cannot reach " + slot + " yet: " + fault);
+        }
+    }
+
+    Optional<String> hostLinkFault(String group, String slot) {
+        return Optional.ofNullable(hostLinkFaults.get(HostLink.name(group, slot)));
     }
 
     @Override
@@ -109,14 +144,24 @@ final class OpenInterfaceAdapter implements Adapter<OpenInterface> {
         Namespace group = Namespace.of(resource.group());
         String slot = resource.definition().slot();
         announcer.stop(group, slot);
+        hostLinkFaults.remove(HostLink.name(resource.group(), slot));
+        try {
+            // With the interface down, the link's frames would go to the switch, from a MAC address that it does not
+            // expect.
+            hostLink.remove(resource.group(), slot, call.atMost(Duration.ofMillis(500)));
+        } catch (HostException e) {
+            LOG.info("closing {} before its host link is removed: {}", slot, e.getMessage());
+        }
         RaisedInterfaceAdapter.lower(ip, group, slot, call);
+        hostLink.remove(resource.group(), slot, call);
     }
 
-    /** Speaks for its addresses, which a former agent did until it ended. */
+    /** Speaks for its addresses, which a former agent did until it ended, and adds or repairs the host link. */
     @Override
     public void keep(OpenInterface resource, Call call) throws HostException {
         Namespace group = Namespace.of(resource.group());
         String slot = resource.definition().slot();
+        connectHost(resource, call);
         if (announcer.announces(group, slot)) {
             return;
         }

@@ -29,6 +29,9 @@ final class RawSocket implements AutoCloseable {
         return thread;
     });
 
+    /** SKF_AD_OFF + SKF_AD_IFINDEX: where a socket filter reads the index of the device that finally receives a frame. */
+    private static final int RECEIVING_DEVICE = -0x1000 + 8;
+
     /** Next header is ICMPv6, type is neighbour advertisement. */
     private static final int[][] ADVERTISEMENTS = {
         {0x30, 0, 0, Frames.ETHERNET + 6},
@@ -78,16 +81,20 @@ final class RawSocket implements AutoCloseable {
     /** Frames of one type, IPv4 or ARP, that come in from that IPv4 address: that one came, not what it holds. */
     static RawSocket from(Namespace where, String device, int type, InetAddress sender, Call call)
             throws HostException {
-        int[][] ofSender = {
-            {0x20, 0, 0, Frames.ETHERNET + (type == ETH_P_ARP ? 14 : 12)},
-            {0x15, 0, 1, ByteBuffer.wrap(sender.getAddress()).getInt()},
-            {0x06, 0, 0, 1},
-            {0x06, 0, 0, 0},
-        };
         return where.call(
                 () -> open(Libc.AF_PACKET, 0, name(type) + " of " + sender.getHostAddress(), socket -> {
+                    int index = Libc.if_nametoindex(device);
+                    int[][] ofSender = {
+                        // Frames from a local group to its host link also pass the NIC. They are not from a peer.
+                        {0x20, 0, 0, RECEIVING_DEVICE},
+                        {0x15, 0, 3, index},
+                        {0x20, 0, 0, Frames.ETHERNET + (type == ETH_P_ARP ? 14 : 12)},
+                        {0x15, 0, 1, ByteBuffer.wrap(sender.getAddress()).getInt()},
+                        {0x06, 0, 0, 1},
+                        {0x06, 0, 0, 0},
+                    };
                     filter(socket, ofSender);
-                    Libc.bind(socket, linkLayer(Libc.if_nametoindex(device), type), 20);
+                    Libc.bind(socket, linkLayer(index, type), 20);
                 }),
                 call);
     }

@@ -44,12 +44,13 @@ while read -r _ _ _ _ point _; do
     fi
 done </proc/self/mountinfo
 # -n: the table of mounts in userspace belongs to the host; a failure is one that went with the mount it lay on
+# -i, -c: no helper and no path lookup, which would wait for a network file system that this very server is to serve
 if [ -n "$forget" ]; then
     set -f
     IFS='
 '
     # shellcheck disable=SC2086  # a word is a line
-    umount -n -l $forget 2>/dev/null || :
+    umount -n -l -i -c $forget 2>/dev/null || :
     unset IFS
     set +f
 fi
