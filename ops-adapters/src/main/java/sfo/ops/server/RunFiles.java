@@ -41,6 +41,17 @@ public final class RunFiles {
         }
     }
 
+    /** The entries of a directory; none if it does not exist. */
+    public static List<Path> list(Path directory) throws HostException {
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.toList();
+        } catch (NoSuchFileException e) {
+            return List.of();
+        } catch (IOException e) {
+            throw new HostException("cannot list " + directory + ": " + e.getMessage(), e);
+        }
+    }
+
     /** The last lines of a log, for a message. */
     public static String tail(Path file) throws HostException {
         List<String> lines = read(file).lines().toList();

@@ -1,6 +1,7 @@
 #!/bin/sh
-# nfs-server.sh FOLDER
+# nfs-server.sh FOLDER [MONITOR GRACE]
 # The group's rpcbind and D-Bus, at once, which return when they listen; then its NFS server in their place.
+# With MONITOR, the state directory of status-monitor.sh, NFSv3 locks are served too.
 set -e
 rpcbind &
 rpcbind=$!
@@ -10,6 +11,16 @@ wait $rpcbind || {
     kill "$bus"
     exit 1
 }
+if [ -n "${2:-}" ]; then
+    /bin/sh "$1/status-monitor.sh" "$1" "$2" "$3" || {
+        own=$(readlink /proc/self/ns/mnt)
+        for process in /proc/[0-9]*; do
+            pid=${process#/proc/}
+            if [ "$pid" != $$ ] && [ "$(readlink "$process/ns/mnt")" = "$own" ]; then kill "$pid"; fi
+        done
+        exit 1
+    }
+fi
 DBUS_SYSTEM_BUS_ADDRESS="unix:path=$1/dbus.sock"
 export DBUS_SYSTEM_BUS_ADDRESS
 exec ganesha.nfsd -F -f "$1/ganesha.conf" -p "$1/ganesha.pid" -L "$1/ganesha.log"

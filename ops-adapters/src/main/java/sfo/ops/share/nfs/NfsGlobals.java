@@ -1,5 +1,6 @@
 package sfo.ops.share.nfs;
 
+import sfo.ops.api.HostException;
 import sfo.protocol.plan.Resource.NfsServer;
 
 /** The server-wide blocks of a group's ganesha.conf. */
@@ -16,23 +17,44 @@ final class NfsGlobals {
      * come too late and lose its locks to another one. It ends early once all clients that the recovery folder knows have
      * reclaimed, at once if it knows none.
      *
-     * <p>It delays opens and creates by NFSv4 clients, and nothing else: reads and writes on NFSv3 handles go on. It can
-     * end early only because NFSv3 locks (NLM) are off: their clients never say that they have reclaimed all, and without
-     * a status monitor whose state travels as well they would lose their locks silently at a failover. NFSv3 clients
-     * mount with {@code nolock}; who needs locks takes NFSv4.
+     * <p>It delays opens and creates by NFSv4 clients, and nothing else: reads and writes on NFSv3 handles go on. It ends early
+     * only while NFSv3 locks are off, because their clients never report that they have reclaimed everything. That is why
+     * {@link NfsLocks} is an option.
      */
     static final int GRACE = LEASE + 2;
 
+    /** With NFSv3 locks, the NFSv4 block is in this file, because each start decides whether it needs a grace period. */
+    static final String V4_FILE = "nfsv4.conf";
+
+    private static final String LOCKS = "    Enable_NLM = true;\n";
+
     private NfsGlobals() {}
 
-    static String render(NfsServer server) {
+    static boolean enablesLocks(String config) {
+        return config.contains(LOCKS);
+    }
+
+    static String render(NfsServer server) throws HostException {
         StringBuilder out = new StringBuilder();
         out.append("# Made by simple-failover for group ").append(server.group());
         out.append("; changes are lost. See: sfo share\n");
         out.append("NFS_CORE_PARAM {\n    Protocols = 3, 4;\n    NFS_Port = 2049;\n    MNT_Port = 20048;\n");
         out.append("    mount_path_pseudo = true;\n    fsid_device = false;\n");
-        out.append("    Enable_NLM = false;\n    Enable_RQUOTA = false;\n    Enable_UDP = Mount;\n}\n");
-        out.append("NFSv4 {\n    Minor_Versions = 0, 1, 2;\n    Graceless = false;\n");
+        boolean locks = NfsLocks.enabled(server.shares());
+        if (locks) {
+            // The status monitor reports a client's reboot over UDP. The exports still accept only TCP.
+            out.append(LOCKS + "    NLM_Port = 32803;\n    Enable_RQUOTA = false;\n    Enable_UDP = true;\n}\n");
+        } else {
+            out.append("    Enable_NLM = false;\n    Enable_RQUOTA = false;\n    Enable_UDP = Mount;\n}\n");
+        }
+        out.append(locks ? "%include \"" + V4_FILE + "\"\n" : v4(server, false));
+        out.append("LOG {\n    Default_Log_Level = EVENT;\n}\n");
+        return out.toString();
+    }
+
+    static String v4(NfsServer server, boolean graceless) {
+        StringBuilder out = new StringBuilder("NFSv4 {\n    Minor_Versions = 0, 1, 2;\n");
+        out.append("    Graceless = ").append(graceless).append(";\n");
         out.append("    Lease_Lifetime = ").append(LEASE).append(";\n");
         out.append("    Grace_Period = ").append(GRACE).append(";\n");
         out.append("    Only_Numeric_Owners = true;\n");
@@ -40,7 +62,6 @@ final class NfsGlobals {
         out.append("    Server_Owner = \"").append(server.group()).append("\";\n");
         out.append("    RecoveryBackend = fs;\n");
         out.append("    RecoveryRoot = \"").append(server.state()).append("\";\n}\n");
-        out.append("LOG {\n    Default_Log_Level = EVENT;\n}\n");
         return out.toString();
     }
 }

@@ -85,10 +85,21 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         if (config.isEmpty()) { // after changes that were cut off
             return Facts.of("running", "broken", "config", RunFiles.read(server.file(CONF)));
         }
-        if (!exports.ok() || !servers.listens(server, PORT)) {
+        if (!exports.ok() || !servers.listens(server, PORT) || lostMonitor(server, config)) {
             return Facts.of("running", "broken", "config", config);
         }
         return Facts.of("running", "yes", "config", config, "exports", exports(exports.out()));
+    }
+
+    private boolean lostMonitor(Server server, String config) throws HostException {
+        return NfsGlobals.enablesLocks(config) && !servers.programs(server).containsKey(StatusMonitor.PROGRAM);
+    }
+
+    private void stop(Server server, Call call) throws HostException {
+        if (NfsGlobals.enablesLocks(RunFiles.read(server.file(CONF)))) {
+            StatusMonitor.kill(servers, server);
+        }
+        servers.stop(server, GRACE, call);
     }
 
     @Override
@@ -123,7 +134,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
     @Override
     public void revert(NfsServer resource, Facts before, Call call) throws HostException {
         if (before.isNothing()) {
-            servers.stop(servers.server(resource.group(), "nfs"), GRACE, call);
+            stop(servers.server(resource.group(), "nfs"), call);
         } else {
             make(resource, before.get("config"), before.get("exports"), call);
         }
@@ -144,6 +155,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         String there = RunFiles.read(server.file(CONF));
         boolean inPlace = servers.listens(server, PORT)
                 && global(loaded).equals(global(config))
+                && !lostMonitor(server, config)
                 && showExports(server, call).ok()
                 && servers.hiddenFrom(server, seen).isEmpty();
         if (!inPlace) {
@@ -195,13 +207,34 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
 
     private void start(NfsServer resource, Server server, String config, List<Path> seen, Call call)
             throws HostException {
-        servers.stop(server, GRACE, call);
+        stop(server, call);
         RunFiles.write(server.file(CONF), config);
         RunFiles.write(server.file("dbus.conf"), bus(server));
         String script = servers.script("nfs-server.sh", server).toString();
-        servers.start(server, List.of("/bin/sh", script, server.folder().toString()), seen, call);
+        List<String> argv =
+                new ArrayList<>(List.of("/bin/sh", script, server.folder().toString()));
+        if (NfsGlobals.enablesLocks(config)) {
+            Path state = Path.of(resource.state());
+            argv.addAll(StatusMonitor.prepare(servers, server, state));
+            boolean reclaims = StatusMonitor.hasClientsToNotify(state) || hasV4Clients(state);
+            RunFiles.write(server.file(NfsGlobals.V4_FILE), NfsGlobals.v4(resource, !reclaims));
+        }
+        servers.start(server, argv, seen, call);
         durable(Path.of(resource.state()), call);
         servers.awaitListening(server, PORT, call);
+    }
+
+    /** Ganesha keeps one directory per client, below one per cluster node. */
+    private static boolean hasV4Clients(Path state) throws HostException {
+        for (String name : List.of("v4recov", "v4old")) {
+            for (Path entry : RunFiles.list(state.resolve(name))) {
+                if (!entry.getFileName().toString().matches("node\\d+")
+                        || !RunFiles.list(entry).isEmpty()) {
+                    return true;
+                }
+            }
+        }
+        return false;
     }
 
     private Exec.Output showExports(Server server, Call call) throws HostException {

@@ -1,0 +1,104 @@
+package sfo.ops.share.nfs;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import sfo.ops.api.HostException;
+import sfo.ops.api.Lack;
+import sfo.ops.exec.Durable;
+import sfo.ops.exec.Tools;
+import sfo.ops.server.GroupServers;
+import sfo.ops.server.GroupServers.Server;
+import sfo.ops.server.RunFiles;
+
+/**
+ * The status monitor (rpc.statd) of a group's NFS server. It records which clients hold NFSv3 locks, so that the next server can
+ * ask them to reclaim. {@code status-monitor.sh} runs it and sends those notifications.
+ *
+ * <p>Its directory is on the group's first volume. {@code current} is the monitor's own state, and {@code previous} holds the
+ * records of clients that the running server has yet to notify.
+ */
+final class StatusMonitor {
+    static final String PROGRAM = "rpc.statd";
+
+    private static final String DIRECTORY = "statd";
+    private static final String PREVIOUS = "previous";
+
+    private StatusMonitor() {}
+
+    static List<Lack> lacks() {
+        return Tools.lacks(Map.of(PROGRAM, "nfs-common", "sm-notify", "nfs-common", "rpcinfo", "rpcbind"));
+    }
+
+    /** Prepares a start of the server, and returns the arguments with which its script starts the monitor. */
+    static List<String> prepare(GroupServers servers, Server server, Path state) throws HostException {
+        List<Lack> lacks = lacks();
+        if (!lacks.isEmpty()) {
+            throw new HostException("NFSv3 locks (" + NfsLocks.OPTION + ") need "
+                    + lacks.get(0).what() + "; run: " + lacks.get(0).mend());
+        }
+        Path directory = state.resolve(DIRECTORY);
+        beginRecovery(directory);
+        servers.script("status-monitor.sh", server);
+        return List.of(directory.toString(), Integer.toString(NfsGlobals.GRACE));
+    }
+
+    /** To be asked after {@link #prepare}. */
+    static boolean hasClientsToNotify(Path state) throws HostException {
+        return !RunFiles.list(state.resolve(DIRECTORY).resolve(PREVIOUS)).isEmpty();
+    }
+
+    /** Moves the recorded clients to {@code previous}, and raises the state number by which they recognize a restart. */
+    static void beginRecovery(Path directory) throws HostException {
+        RunFiles.folder(directory, "rwx------");
+        Path current = directory.resolve("current");
+        Path monitored = current.resolve("sm");
+        Path previous = directory.resolve(PREVIOUS);
+        try {
+            for (Path needed : List.of(monitored, current.resolve("sm.bak"), previous)) {
+                Files.createDirectories(needed);
+            }
+            try (Stream<Path> records = Files.list(monitored)) {
+                for (Path record : records.toList()) {
+                    if (record.toString().endsWith(".new")) {
+                        Files.delete(record); // Incomplete, so no lock was granted.
+                    } else {
+                        Files.move(record, previous.resolve(record.getFileName()), StandardCopyOption.ATOMIC_MOVE);
+                    }
+                }
+            }
+            Path file = current.resolve("state");
+            Durable.write(file, next(Files.exists(file) ? Files.readAllBytes(file) : new byte[0]));
+            for (Path changed : List.of(previous, directory, directory.resolveSibling(""))) {
+                Durable.sync(changed);
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot prepare the NFSv3 lock records in " + directory + ": " + e, e);
+        }
+    }
+
+    /** The state number is a native integer, and odd while the server is up. */
+    private static byte[] next(byte[] stored) {
+        int last = stored.length == Integer.BYTES
+                ? ByteBuffer.wrap(stored).order(ByteOrder.nativeOrder()).getInt()
+                : 1;
+        return ByteBuffer.allocate(Integer.BYTES)
+                .order(ByteOrder.nativeOrder())
+                .putInt((last | 1) + 2)
+                .array();
+    }
+
+    /** Must precede a stop of NFS-Ganesha, which would tell the monitor to forget its clients while shutting down. */
+    static void kill(GroupServers servers, Server server) throws HostException {
+        Optional.ofNullable(servers.programs(server).get(PROGRAM))
+                .flatMap(ProcessHandle::of)
+                .ifPresent(ProcessHandle::destroyForcibly);
+    }
+}

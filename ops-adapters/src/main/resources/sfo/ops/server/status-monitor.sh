@@ -1,0 +1,86 @@
+#!/bin/sh
+# status-monitor.sh FOLDER STATE GRACE
+# Starts rpc.statd for a group's NFS server, and returns when it listens. Runs in the server's view, after rpcbind and before the
+# server. FOLDER is the server's runtime directory, STATE the directory that StatusMonitor prepared on the volume.
+# In the background, it then waits for the failover addresses and asks the previous server's clients to reclaim their locks.
+set -e
+folder=$1 state=$2 grace=$3
+work=/run/status-monitor
+
+if [ "${4:-}" != private ]; then
+    exec unshare --mount --propagation unchanged /bin/sh "$0" "$@" private
+fi
+
+# An /etc without DNS: the monitor starts before the network is up, and clients are recorded by their addresses.
+mkdir -p $work/etc
+for name in netconfig protocols services rpc passwd group ld.so.cache hosts.allow hosts.deny; do
+    if [ -e /etc/$name ]; then set -- "$@" /etc/$name; fi
+done
+shift 4
+cp -L "$@" $work/etc
+printf 'hosts: files\npasswd: files\ngroup: files\n' >$work/etc/nsswitch.conf
+printf '127.0.0.1 localhost\n::1 localhost\n' >$work/etc/hosts
+mount -n --bind $work/etc /etc
+mount -n --bind "$state/current" /var/lib/nfs
+# These settings belong to the whole kernel, and so to the host's own NFS client and server.
+if [ -d /proc/sys/fs/nfs ]; then mount -n -t tmpfs none /proc/sys/fs/nfs; fi
+
+# The daemons run as the owner of their directory. The ID of statd can differ between appliances.
+user=$(id -u statd 2>/dev/null || echo 65534)
+chown -R "$user:65534" /var/lib/nfs
+# rpc.statd does not flush the directory. It runs this before it answers, so no lock is granted without a durable record.
+printf '#!/bin/sh\nexec sync /var/lib/nfs/sm\n' >$work/flush
+chmod 755 $work/flush
+rpc.statd --no-notify --port 32765 --ha-callout $work/flush
+
+# The grace period counts from when clients can reach the server.
+restart_grace() {
+    dbus-send --bus="unix:path=$folder/dbus.sock" --print-reply --reply-timeout=2000 \
+        --dest=org.ganesha.nfsd /org/ganesha/nfsd/admin org.ganesha.nfsd.admin.grace string:0: >/dev/null
+}
+
+# A client accepts a notification only from the address that it mounted, so each address notifies all clients of its family.
+notify_from() {
+    device=$1 address=$2
+    case $address in
+    *:*) family=-6 ;;
+    *) family=-4 ;;
+    esac
+    # An interface gets its routes when it opens. IPv6 has a link-local route earlier.
+    until ip $family route show dev "$device" 2>/dev/null | grep -qv '^fe80:'; do sleep 0.05; done
+    own=$work/$address
+    mkdir -p "$own/sm" "$own/sm.bak"
+    cp /var/lib/nfs/state "$own"
+    for record in "$state"/previous/*; do
+        case ${record##*/} in
+        *.*) [ $family = -4 ] || continue ;;
+        *) [ $family = -6 ] || continue ;;
+        esac
+        cp "$record" "$own/sm.bak"
+    done
+    restart_grace || echo "cannot restart the grace period; notifying from $address anyway"
+    : >$work/open
+    if [ -n "$(ls "$own/sm.bak")" ]; then
+        chown -R "$user:65534" "$own"
+        echo "$address $address" >>/etc/hosts
+        sm-notify -d -n -m 15 -P "$own" -v "$address" 2>"$own/log" || echo "not all clients answered $address; see $own/log"
+    fi
+}
+
+notify() {
+    # A client that finds no lock manager waits for seconds before it tries again.
+    until rpcinfo -T tcp 127.0.0.1 nlockmgr 4 >/dev/null 2>&1; do sleep 0.05; done
+    ip -o addr show scope global >$work/addresses
+    while read -r _ device _ address _; do
+        notify_from "$device" "${address%/*}" &
+    done <$work/addresses
+    until [ -e $work/open ]; do sleep 0.05; done
+    sleep "$grace"
+    wait
+    # Kept until now, so that another failover in the meantime notifies these clients too.
+    rm -f "$state"/previous/*
+}
+
+if [ -n "$(ls "$state/previous")" ]; then
+    notify </dev/null &
+fi
