@@ -43,6 +43,7 @@ final class HostFindings {
                         this::certificates,
                         () -> around.host().probeNetwork(group, call),
                         () -> volumes(group, call),
+                        () -> around.host().probeShares(group, served, call),
                         () -> served ? around.host().unusable(group, call) : List.of())
                 .map(probe -> around.runner()
                         .blocking(probe)
