@@ -42,6 +42,10 @@ public final class VmTestbed implements Callable<Integer> {
         drbd,
         /** the same by the kernel's NFS server and LIO, with forty shares, four disks and all auto-services */
         kernel,
+        /** NFSv3 locks, POSIX ACLs and a client on the standby, with NFS-Ganesha */
+        ganesha,
+        /** the same without the locks, with the kernel's NFS server */
+        knfsd,
         /** agents, and a volume on DRBD whose sides have both written alone */
         split,
         /** agents, and volumes that grow */
@@ -69,6 +73,7 @@ public final class VmTestbed implements Callable<Integer> {
             description = "drbd (default): agents, a volume on DRBD, and NFS clients; kernel: the same by the kernel's"
                     + " NFS server and LIO, with shares, disks and auto-services; split: DRBD with writes on"
                     + " both sides that the other lacks; address: agents, and an address alone;"
+                    + " ganesha, knfsd: NFSv3 locks (Ganesha only), POSIX ACLs and a client on the standby, with either NFS server;"
                     + " grow: ext4 grows on DRBD and on the built-in mirror;"
                     + " contract: the tests of adapters that need such a kernel;"
                     + " adapter: a volume on DRBD, without agents; lun: the same on a LUN that both reach; mirror: our"
@@ -101,7 +106,7 @@ public final class VmTestbed implements Callable<Integer> {
         }
         List<String> machines = switch (scenario) {
             case lun -> LunStory.MACHINES;
-            case drbd, kernel -> List.of("a", "b", HeldLock.MACHINE);
+            case drbd, kernel, ganesha, knfsd -> List.of("a", "b", HeldLock.MACHINE);
             default -> Lab.APPLIANCES;
         };
         int mebibytes = zfs != null || scenario == Scenario.kernel ? 320 : 64;
@@ -116,6 +121,7 @@ public final class VmTestbed implements Callable<Integer> {
                 case split -> new SplitStory(lab).tell();
                 case grow -> new GrowStory(lab).tell();
                 case kernel -> new KernelStory(lab).tell();
+                case ganesha, knfsd -> new NfsStory(lab, scenario).tell();
                 case drbd, address -> new VmStory(lab, scenario).tell();
             };
             if (json != null) {
