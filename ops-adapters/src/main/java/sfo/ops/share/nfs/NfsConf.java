@@ -19,6 +19,7 @@ public final class NfsConf {
             "Anonymous_Gid",
             "Anonymous_Uid",
             "Disable_ACL",
+            NfsLocks.OPTION,
             "Manage_Gids",
             "MaxRead",
             "MaxWrite",
@@ -64,6 +65,7 @@ public final class NfsConf {
         out.append("    Pseudo = \"/").append(share.name()).append("\";\n");
         out.append("    SecType = sys;\n    Transports = TCP;\n");
         TreeMap<String, String> options = new TreeMap<>(share.options());
+        options.remove(NfsLocks.OPTION); // NfsGlobals renders it.
         options.putIfAbsent("Squash", "Root_Squash");
         options.putIfAbsent("Protocols", "3, 4");
         for (Map.Entry<String, String> option : options.entrySet()) {
