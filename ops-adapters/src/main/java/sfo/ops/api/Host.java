@@ -73,6 +73,11 @@ public interface Host {
         return List.of();
     }
 
+    /** Problems that only {@code sfo check} looks for, because finding them reads the shares' directories. */
+    default List<Reason> probeShares(GroupDefinition group, boolean served, Call call) throws HostException {
+        return List.of();
+    }
+
     /** What clients cannot use of a group that is served here. Cheap enough for every status request. */
     default List<Reason> unusable(GroupDefinition group, Call call) throws HostException {
         return List.of();

@@ -45,6 +45,7 @@ import sfo.ops.share.AnsweringSharesAdapter;
 import sfo.ops.share.ShareChecks;
 import sfo.ops.share.StartedAtBoot;
 import sfo.ops.share.nfs.KernelNfsAdapter;
+import sfo.ops.share.nfs.NfsFindings;
 import sfo.ops.share.nfs.NfsServerAdapter;
 import sfo.ops.share.smb.DomainMember;
 import sfo.ops.share.smb.SmbServerAdapter;
@@ -270,6 +271,13 @@ public final class LinuxHost implements Host, AutoCloseable {
     @Override
     public List<Reason> probeNetwork(GroupDefinition group, Call call) throws HostException {
         return new NetworkChecks(exec, probe(), settings, gate).of(group, call);
+    }
+
+    @Override
+    public List<Reason> probeShares(GroupDefinition group, boolean served, Call call) throws HostException {
+        boolean kernel = group.byKernel().contains(KernelServer.NFS);
+        return new NfsFindings()
+                .of(settings.appliance(), group.shares(), kernel, served ? mounts(group) : Map.of(), call);
     }
 
     @Override

@@ -311,6 +311,11 @@ public enum ReasonCode {
             "The NIC is down, is a port of a bridge or bond, or is no longer spare",
             "Bring it up, or name the bridge or bond with the command shown",
             Weight.BLOCKS),
+    NFS_ACL_IGNORED(
+            Area.HOST,
+            "An NFS export contains a POSIX ACL that the installed NFS-Ganesha cannot enforce",
+            "Use the [kernel server](nfs-locks.md#posix-acls), or set `Disable_ACL=true` on the export",
+            Weight.WARNS),
     NFS_REMOUNT_NEEDED(
             Area.HOST,
             "An NFS export is on a snapshot-replicated volume, so its file handles go stale at a failover",
