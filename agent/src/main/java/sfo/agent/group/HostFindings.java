@@ -47,6 +47,7 @@ final class HostFindings {
                         () -> around.host().probeNetwork(group, call),
                         () -> volumes(group, call),
                         () -> users(group, call),
+                        () -> around.host().probeShares(group, served, call),
                         () -> served ? around.host().unusable(group, call) : List.of())
                 .map(probe -> around.runner()
                         .blocking(probe)

@@ -30,6 +30,7 @@ public final class NfsConf {
             "Anonymous_Gid",
             "Anonymous_Uid",
             "Disable_ACL",
+            NfsLocks.OPTION,
             "Manage_Gids",
             "MaxRead",
             "MaxWrite",
@@ -175,6 +176,7 @@ public final class NfsConf {
         out.append("    Pseudo = \"").append(block.pseudo).append("\";\n");
         out.append("    SecType = sys;\n    Transports = TCP;\n");
         TreeMap<String, String> options = new TreeMap<>(share.options());
+        options.remove(NfsLocks.OPTION); // NfsGlobals renders it.
         options.putIfAbsent("Squash", "Root_Squash");
         options.keySet().removeAll(NfsExport.OPTIONS);
         String allowed =
