@@ -103,7 +103,7 @@ public final class Names {
             throw new Invalid(
                     "path",
                     value,
-                    "a fixed directory before the first variable, such as homes/%S, because the volume's root holds"
+                    "a fixed directory such as homes before the first variable, because the volume's root holds"
                             + " the group's internal files. In an import, use --root /OLD=VOLUME:homes");
         }
         return value;

@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import sfo.it.harness.Appliance;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.fs.BtrfsVolume;
 import sfo.ops.volume.fs.FileSystems;
