@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,6 +31,11 @@ public final class Native {
     private static final int SOL_SOCKET = 1;
     private static final int SO_KEEPALIVE = 9;
     private static final int IPPROTO_TCP = 6;
+    private static final int TCP_NODELAY = 1;
+    private static final int TCP_CONGESTION = 13;
+    private static final int ALGORITHM_BYTES = 16;
+    private static final byte[] CUBIC = "cubic".getBytes(StandardCharsets.US_ASCII);
+    private static final int ENOENT = 2;
     private static final int TCP_KEEPIDLE = 4;
     private static final int TCP_KEEPINTVL = 5;
     private static final int TCP_KEEPCNT = 6;
@@ -74,6 +80,8 @@ public final class Native {
         static native int setsockopt(int fd, int level, int name, IntByReference value, int length)
                 throws LastErrorException;
 
+        static native int setsockopt(int fd, int level, int name, byte[] value, int length) throws LastErrorException;
+
         static native int getsockopt(int fd, int level, int name, ByteBuffer value, IntByReference length)
                 throws LastErrorException;
 
@@ -106,8 +114,8 @@ public final class Native {
 
     /**
      * The TCP sockets of process {@code pid} now. From here on each gives up when its peer has been silent for {@code
-     * limit}, idle or not; one that listens hands that on to every connection that it accepts. Costs the same however many
-     * connections the host has.
+     * limit}, idle or not; one that listens hands that on to every connection that it accepts. Each is also tuned for low
+     * latency. Costs the same however many connections the host has.
      */
     public static List<Tcp> boundSilence(long pid, Duration limit) throws IOException {
         List<Tcp> found = new ArrayList<>();
@@ -268,6 +276,7 @@ public final class Native {
             set(socket, IPPROTO_TCP, TCP_KEEPINTVL, beat);
             set(socket, IPPROTO_TCP, TCP_KEEPCNT, BEATS - 1);
             set(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, (int) limit.toMillis());
+            tuneForRequests(socket);
         }
         if (state == LISTEN) {
             return Optional.of(new Tcp(fd, Optional.empty(), 0, Duration.ZERO, false));
@@ -281,6 +290,27 @@ public final class Native {
                 info.getLong(BYTES_ACKED) + info.getLong(BYTES_RECEIVED),
                 Duration.ofMillis(sent),
                 sent < data));
+    }
+
+    /**
+     * Without TCP_NODELAY, a reply waits until the previous one is acknowledged. BBR paces a burst at the rate that it has
+     * measured, and a link that alternates between requests and replies always looks slow to it.
+     */
+    private static void tuneForRequests(int socket) {
+        set(socket, IPPROTO_TCP, TCP_NODELAY, 1);
+        String algorithm = StandardCharsets.US_ASCII
+                .decode(get(socket, TCP_CONGESTION, ALGORITHM_BYTES))
+                .toString();
+        if (algorithm.startsWith("bbr")) {
+            try {
+                C.setsockopt(socket, IPPROTO_TCP, TCP_CONGESTION, CUBIC, CUBIC.length);
+            } catch (LastErrorException e) {
+                // The link works without it if the kernel lacks CUBIC, or does not allow it to this user.
+                if (e.getErrorCode() != ENOENT && e.getErrorCode() != EPERM) {
+                    throw e;
+                }
+            }
+        }
     }
 
     /** Nothing to bound, if it is no TCP socket, or none any more. */

@@ -7,6 +7,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
@@ -17,6 +18,9 @@ import sfo.protocol.model.Volume;
 public final class FileSystems {
     /** What blkid says when it finds nothing. */
     private static final int NOTHING_FOUND = 2;
+
+    /** The versions from 1.47 on. */
+    private static final Pattern PREZEROED_SINCE = Pattern.compile("mke2fs (1\\.(4[7-9]|[5-9]\\d)|[2-9])\\.");
 
     private FileSystems() {}
 
@@ -36,11 +40,17 @@ public final class FileSystems {
 
     /** @param point where it is mounted for a moment; made and removed */
     public static void make(Exec exec, Path disk, Volume.FileSystem type, Path point, Call call) throws HostException {
+        make(exec, disk, type, point, false, call);
+    }
+
+    /** @param zeroed whether the disk reads as zeros, so that ext4 need not write 1.6% of it in the background */
+    public static void make(Exec exec, Path disk, Volume.FileSystem type, Path point, boolean zeroed, Call call)
+            throws HostException {
         Mounts.unmount(exec, point, call); // of a format that was cut off
         needEmpty(exec, disk, call);
         List<String> argv = new ArrayList<>(
                 switch (type) {
-                    case EXT4 -> List.of("mkfs.ext4", "-q", "-E", "nodiscard");
+                    case EXT4 -> List.of("mkfs.ext4", "-q", "-E", ext4Options(exec, zeroed, call));
                     case XFS -> List.of("mkfs.xfs", "-q", "-K");
                     case BTRFS -> List.of("mkfs.btrfs", "-q", "-K");
                     case ZFS -> throw new IllegalArgumentException("a ZFS pool is not created with mkfs");
@@ -60,6 +70,14 @@ public final class FileSystems {
         } catch (IOException e) {
             throw new HostException("cannot create the directories of " + disk + ": " + e.getMessage(), e);
         }
+    }
+
+    private static String ext4Options(Exec exec, boolean zeroed, Call call) throws HostException {
+        boolean supported = zeroed
+                && PREZEROED_SINCE
+                        .matcher(exec.run(call, "mkfs.ext4", "-V").err())
+                        .find();
+        return supported ? "nodiscard,assume_storage_prezeroed=1" : "nodiscard";
     }
 
     /** @throws HostException if there is anything on it that anybody would know */

@@ -83,6 +83,7 @@ final class CoreDaemon {
         // Zeros free their space, on the primary and on the replica. Discards do not pass the mirror of QEMU 7.2.
         file.put("detect-zeroes", "unmap");
         file.put("cache", Map.of("direct", direct));
+        file.put("aio", direct ? "native" : "threads");
         return List.of("--blockdev", Json.text(file), "--blockdev", Json.text(volume(BACKING, bytes)));
     }
 

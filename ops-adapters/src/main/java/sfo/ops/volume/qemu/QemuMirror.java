@@ -269,7 +269,9 @@ public final class QemuMirror implements Mirror, AutoCloseable {
             if (volume.fileSystem() == Volume.FileSystem.ZFS) {
                 zfs.format(side.front.disk(), volume.pool(group), point.resolve(volume.name()), call);
             } else {
-                FileSystems.make(exec, side.front.disk(), volume.fileSystem(), point, call);
+                Backing backing = backing(group, volume);
+                boolean zeroed = !backing.isDevice() && !backing.hasData();
+                FileSystems.make(exec, side.front.disk(), volume.fileSystem(), point, zeroed, call);
             }
             guard(side, volume).record(call);
         });

@@ -50,6 +50,10 @@ final class StorageDaemon {
      */
     private static final Map<String, MappedByteBuffer> KEPT = new ConcurrentHashMap<>();
 
+    /** By default, malloc maps and unmaps the buffer of every large request, and each of its pages then faults. */
+    private static final Map<String, String> MALLOC = Map.of(
+            "MALLOC_MMAP_THRESHOLD_", String.valueOf(32 << 20), "MALLOC_TRIM_THRESHOLD_", String.valueOf(64 << 20));
+
     private final Exec exec;
     private final Path folder;
     private final String name;
@@ -139,7 +143,7 @@ final class StorageDaemon {
                 LOG.info("{} may hang when memory runs out: the agent does not have CAP_SYS_RESOURCE", folder);
             }
             try {
-                exec.daemon(argv, Map.of(), log());
+                exec.daemon(argv, MALLOC, log());
             } finally {
                 Native.startsDisks(false);
             }
