@@ -2,7 +2,6 @@ package sfo.agent.journal;
 
 import akka.persistence.serialization.MessageFormats.PersistentMessage;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -15,7 +14,6 @@ import java.time.format.DateTimeFormatter;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -29,6 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.agent.startup.NativeLibraries;
 import sfo.agent.startup.StartRefused;
+import sfo.protocol.events.GroupEvent;
+import sfo.protocol.events.SagaEvent;
 import sfo.protocol.events.StoredEvent;
 import sfo.protocol.json.Json;
 
@@ -42,7 +42,6 @@ public final class Journal {
     private static final DateTimeFormatter STAMP =
             DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss-SSS", Locale.ROOT).withZone(ZoneOffset.UTC);
 
-    private static final int KEY_BYTES = 20;
     /** After the owner's name. */
     private static final String ONLY_VOTES = " only votes";
 
@@ -52,6 +51,8 @@ public final class Journal {
     private final boolean witness;
     /** Types of events that were looked up. */
     private final Set<String> known = new HashSet<>();
+
+    private int edits;
 
     private Journal(Path data, String appliance, boolean witness) {
         this.data = data;
@@ -72,6 +73,7 @@ public final class Journal {
             NativeLibraries.journal(data);
             journal.owned();
             journal.openAndRead();
+            journal.compact();
             return journal.repaired();
         } catch (IOException e) {
             throw new StartRefused("cannot use the journal in " + journal.folder + ": " + e, e);
@@ -172,8 +174,7 @@ public final class Journal {
             ReadOptions verified = new ReadOptions().verifyChecksums(true).fillCache(false);
             try (DBIterator all = db.iterator(verified)) {
                 for (all.seekToFirst(); all.hasNext(); ) {
-                    Map.Entry<byte[], byte[]> entry = all.next();
-                    known(entry.getKey(), entry.getValue());
+                    JournalEntry.of(all.next()).ifPresent(this::known);
                 }
             }
         } catch (RuntimeException e) {
@@ -185,14 +186,28 @@ public final class Journal {
         }
     }
 
-    /** Of an event: an entity's number, the event's own, and 0; anything else is Akka's own. */
-    private void known(byte[] key, byte[] value) throws IOException {
-        ByteBuffer numbers = ByteBuffer.wrap(key);
-        if (key.length != KEY_BYTES || numbers.getLong(4) == 0 || numbers.getInt(12) != 0) {
+    /** Most journals need none: the running agent compacts its own. */
+    private void compact() {
+        if (edits < Compaction.THRESHOLD * 4) {
             return;
         }
-        PersistentMessage event = PersistentMessage.parseFrom(value);
-        String type = event.getPayload().getPayloadManifest().toStringUtf8();
+        try (DB db = JniDBFactory.factory.open(folder.toFile(), new Options())) {
+            int removed = Compaction.run(db, 0, Integer.MAX_VALUE);
+            if (removed > 0) {
+                db.compactRange(null, null);
+                log.info("removed {} obsolete events from the journal", removed);
+            }
+        } catch (IOException | DBException e) {
+            log.warn("cannot compact the journal in {}; it is used as it is", folder, e);
+        }
+    }
+
+    private void known(JournalEntry entry) {
+        PersistentMessage event = entry.message;
+        String type = entry.manifest();
+        if (entry.is(GroupEvent.Defined.class) || entry.is(SagaEvent.AdjustEnded.class)) {
+            edits++;
+        }
         if (!known.contains(type) && !isKnown(type)) {
             throw new StartRefused("the journal in " + folder
                     + " contains an event that this version of the agent does not"

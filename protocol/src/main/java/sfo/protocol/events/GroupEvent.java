@@ -27,10 +27,14 @@ import sfo.protocol.model.GroupDefinition;
     @JsonSubTypes.Type(value = GroupEvent.Overridden.class, name = "overridden"),
     @JsonSubTypes.Type(value = GroupEvent.OverrideSeen.class, name = "override-seen"),
     @JsonSubTypes.Type(value = GroupEvent.MirrorWanted.class, name = "mirror-wanted"),
+    @JsonSubTypes.Type(value = GroupEvent.Compacted.class, name = "group-compacted"),
     @JsonSubTypes.Type(value = GroupEvent.Skipped.class, name = "resources-skipped"),
     @JsonSubTypes.Type(value = GroupEvent.Destroyed.class, name = "group-destroyed")
 })
 public sealed interface GroupEvent extends StoredEvent {
+    /** Stands for the events from {@code first} to {@code ordinal}, which later ones made obsolete. */
+    record Compacted(long ordinal, long first) implements GroupEvent {}
+
     /** A newer definition. */
     record Defined(long ordinal, GroupDefinition definition, Instant at) implements GroupEvent {}
 

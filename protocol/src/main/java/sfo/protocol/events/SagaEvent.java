@@ -31,6 +31,7 @@ import sfo.protocol.plan.Plan;
     @JsonSubTypes.Type(value = SagaEvent.UndoGivenUp.class, name = "undo-given-up"),
     @JsonSubTypes.Type(value = SagaEvent.AdjustIntended.class, name = "adjust-intended"),
     @JsonSubTypes.Type(value = SagaEvent.AdjustEnded.class, name = "adjust-ended"),
+    @JsonSubTypes.Type(value = SagaEvent.Compacted.class, name = "saga-compacted"),
     @JsonSubTypes.Type(value = SagaEvent.Ended.class, name = "saga-ended")
 })
 public sealed interface SagaEvent extends StoredEvent {
@@ -113,6 +114,9 @@ public sealed interface SagaEvent extends StoredEvent {
 
     /** The adjusted plan holds, or the one before it holds again. */
     record AdjustEnded(long ordinal, boolean done, String why, Instant at) implements SagaEvent {}
+
+    /** Stands for the events from {@code first} to {@code ordinal}, which later ones made obsolete. */
+    record Compacted(long ordinal, long first) implements SagaEvent {}
 
     record Ended(long ordinal, Outcome outcome, List<String> openItems, Instant at) implements SagaEvent {}
 

@@ -147,6 +147,7 @@ public final class Stored {
                 new GroupEvent.Leased(9, CLAIM, AT),
                 new GroupEvent.Overridden(9, "its plug is in my hand", AT),
                 new GroupEvent.OverrideSeen(10, "resolved by root", AT),
+                new GroupEvent.Compacted(70, 12),
                 new GroupEvent.MirrorWanted(9, "tank", false, AT),
                 new GroupEvent.Skipped(9, List.of("smb:docs"), AT),
                 new GroupEvent.Destroyed(10, AT),
@@ -174,6 +175,7 @@ public final class Stored {
                 new SagaEvent.HandOverEnded(12, true, "a has opened", AT),
                 new SagaEvent.UndoGivenUp(12, "could not be taken down: mount /x: busy", AT),
                 new SagaEvent.AdjustIntended(13, plan(), Map.of("servers.nfs", Facts.NOTHING), AT),
+                new SagaEvent.Compacted(70, 12),
                 new SagaEvent.AdjustEnded(14, false, "no space", AT),
                 new SagaEvent.Ended(15, SagaEvent.Outcome.NEEDS_ATTENTION, List.of("mount /x: busy"), AT));
     }

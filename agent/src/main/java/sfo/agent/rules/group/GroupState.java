@@ -74,7 +74,8 @@ public record GroupState(
     /** Where events are missing before this one, a claim that was acknowledged may be among them. */
     public GroupState apply(GroupEvent event) {
         Draft next = new Draft(this);
-        if (event.ordinal() != ordinal + 1) {
+        long first = event instanceof GroupEvent.Compacted e ? e.first() : event.ordinal();
+        if (first != ordinal + 1) {
             next.abstained = Optional.of(abstained.orElse(Instant.EPOCH));
             next.abstains = true;
         }
@@ -131,7 +132,7 @@ public record GroupState(
         } else if (event instanceof GroupEvent.Destroyed) {
             next.serveNothing();
             next.destroyed = true;
-        } else {
+        } else if (!(event instanceof GroupEvent.Compacted)) {
             throw new IllegalStateException("no rule for " + event);
         }
         return next.state();

@@ -151,6 +151,9 @@ public record SagaState(
         if (opened.isEmpty() && !(event instanceof SagaEvent.Opened)) {
             return at(event.ordinal());
         }
+        if (event instanceof SagaEvent.Compacted e) {
+            return (e.first() == ordinal + 1 ? this : doubtful()).at(e.ordinal());
+        }
         if (event.ordinal() != ordinal + 1) {
             return doubtful().at(event.ordinal() - 1).apply(event);
         }

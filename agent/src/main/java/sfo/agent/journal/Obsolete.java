@@ -1,0 +1,139 @@
+package sfo.agent.journal;
+
+import akka.persistence.serialization.MessageFormats.PersistentMessage;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import sfo.agent.rules.group.GroupState;
+import sfo.protocol.events.GroupEvent;
+import sfo.protocol.events.SagaEvent;
+import sfo.protocol.events.StoredEvent;
+
+/**
+ * Finds the events of one entity that do not affect its final state: definitions and plan changes that later ones replaced.
+ * Every edit of a group stores both in full.
+ */
+final class Obsolete {
+    /** A repair can lose the newest events, and then falls back on these. */
+    private static final int KEPT_DEFINITIONS = 3;
+
+    /**
+     * An event, or an earlier placeholder, that covers the ordinals from {@code first} to {@code last}.
+     *
+     * @param envelope its stored form without the event
+     */
+    static final class Span {
+        final byte[] key;
+        final PersistentMessage envelope;
+        final long first;
+        final long last;
+
+        private Span(JournalEntry entry, long first, long last) {
+            this.key = entry.key;
+            this.envelope = entry.message.toBuilder()
+                    .setPayload(entry.message.getPayload().toBuilder()
+                            .setPayload(akka.protobufv3.internal.ByteString.EMPTY))
+                    .build();
+            this.first = first;
+            this.last = last;
+        }
+
+        private static Span of(JournalEntry entry) throws IOException {
+            long ordinal = entry.ordinal();
+            return new Span(entry, ordinal, ordinal);
+        }
+    }
+
+    private final List<Span> placeholders = new ArrayList<>();
+    private final List<Span> found = new ArrayList<>();
+
+    /** The newest definitions that could be removed. */
+    private final Deque<Span> definitions = new ArrayDeque<>();
+
+    /** Tracks only the skipped resources, on which a definition has a lasting effect. */
+    private GroupState group = GroupState.EMPTY;
+
+    /** Plan changes that are obsolete if another one succeeds next. */
+    private final List<Span> changes = new ArrayList<>();
+
+    private Optional<Span> intent = Optional.empty();
+    private boolean addsSteps;
+    private boolean saga;
+
+    /** Call with the entity's events in order. */
+    void accept(JournalEntry entry) throws IOException {
+        saga = entry.manifest().startsWith(SagaEvent.class.getName());
+        if (entry.is(GroupEvent.Compacted.class)) {
+            GroupEvent.Compacted earlier = entry.read(GroupEvent.Compacted.class);
+            placeholders.add(new Span(entry, earlier.first(), earlier.ordinal()));
+        } else if (entry.is(SagaEvent.Compacted.class)) {
+            SagaEvent.Compacted earlier = entry.read(SagaEvent.Compacted.class);
+            placeholders.add(new Span(entry, earlier.first(), earlier.ordinal()));
+        } else if (saga) {
+            ofSaga(entry);
+        } else {
+            ofGroup(entry);
+        }
+    }
+
+    private void ofGroup(JournalEntry entry) throws IOException {
+        if (entry.is(GroupEvent.Skipped.class) || entry.is(GroupEvent.ClaimKnown.class)) {
+            group = group.apply(entry.read(GroupEvent.class));
+        } else if (entry.is(GroupEvent.Defined.class)) {
+            List<String> skipped = group.skipped();
+            if (!skipped.isEmpty()) {
+                group = group.apply(entry.read(GroupEvent.class));
+            }
+            if (group.skipped().equals(skipped)) {
+                definitions.add(Span.of(entry));
+            }
+            if (definitions.size() > KEPT_DEFINITIONS) {
+                found.add(definitions.remove());
+            }
+        }
+    }
+
+    private void ofSaga(JournalEntry entry) throws IOException {
+        Optional<Span> open = intent;
+        intent = Optional.empty();
+        if (entry.is(SagaEvent.AdjustIntended.class)) {
+            intent = Optional.of(Span.of(entry));
+            // A change that adds a step stores that step's pre-image, which a later undo needs.
+            addsSteps = !entry.tail(80).contains("\"before\":{},\"at\"");
+        } else if (entry.is(SagaEvent.AdjustEnded.class)
+                && open.isPresent()
+                && open.get().last + 1 == entry.ordinal()) {
+            boolean done = entry.read(SagaEvent.AdjustEnded.class).done();
+            if (done) {
+                found.addAll(changes);
+                changes.clear();
+            }
+            if (!done || !addsSteps) {
+                changes.addAll(List.of(open.orElseThrow(), Span.of(entry)));
+            }
+        } else {
+            changes.clear();
+        }
+    }
+
+    /** The number of events that can be removed. */
+    int count() {
+        return found.size();
+    }
+
+    /** What can be replaced, with the earlier placeholders, in order. */
+    List<Span> spans() {
+        return Stream.concat(found.stream(), placeholders.stream())
+                .sorted((a, b) -> Arrays.compareUnsigned(a.key, b.key))
+                .toList();
+    }
+
+    StoredEvent placeholder(long first, long last) {
+        return saga ? new SagaEvent.Compacted(last, first) : new GroupEvent.Compacted(last, first);
+    }
+}
