@@ -74,9 +74,22 @@ public final class Bench implements Callable<Integer> {
 
     @Option(
             names = "--disks",
-            description = "instead, and always in namespaces: the same work on mirrored volumes and on a plain file"
-                    + " system; needs fio")
+            description =
+                    "instead, and always in namespaces: the same work on the mirror and on a plain file, and SMB, NFS"
+                            + " and iSCSI transfers; needs fio")
     private boolean disks;
+
+    @Option(
+            names = "--scale",
+            split = ",",
+            paramLabel = "SIZE=GIB",
+            description =
+                    "instead, once, in namespaces: creation, a reboot and the return after a power cut, for a volume of"
+                            + " SIZE with GIB gibibytes of data, such as 3G=2,2T=0; needs fio")
+    private Map<String, Integer> scale = new LinkedHashMap<>();
+
+    @Option(names = "--journal", description = "instead, once, in namespaces: the start of an agent after 10,000 edits")
+    private boolean journal;
 
     @Option(
             names = "--tickle",
@@ -120,8 +133,12 @@ public final class Bench implements Callable<Integer> {
     private void measure() throws IOException, InterruptedException {
         archive();
         if (disks) {
-            try (Disks lab = new Disks()) {
-                lab.measure(runs).forEach(figure -> figures.put(figure.name(), figure));
+            Disks.measure(runs).forEach(figure -> figures.put(figure.name(), figure));
+        } else if (journal) {
+            LongJournal.measure().forEach(figure -> figures.put(figure.name(), figure));
+        } else if (!scale.isEmpty()) {
+            for (Map.Entry<String, Integer> volume : scale.entrySet()) {
+                Scale.measure(volume.getKey(), volume.getValue()).forEach(figure -> figures.put(figure.name(), figure));
             }
         } else if (monitoring) {
             monitoring();
