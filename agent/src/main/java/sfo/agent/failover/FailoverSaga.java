@@ -26,6 +26,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import sfo.agent.failover.StepRunner.Outcome;
+import sfo.agent.rules.saga.Planner;
 import sfo.agent.rules.saga.RepairRules;
 import sfo.agent.rules.saga.SagaDecision;
 import sfo.agent.rules.saga.SagaEffect;
@@ -458,7 +459,7 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
             CompletableFuture<Void> begin = CompletableFuture.runAsync(() -> {}, then);
             Map<Resource, CompletableFuture<Facts>> seen = new HashMap<>();
             for (Step step : steps) {
-                if (!step.resource().isProof()) {
+                if (Planner.mayInspectAhead(step)) {
                     seen.put(step.resource(), begin.thenCompose(now -> inspect(runner, step)));
                 }
             }

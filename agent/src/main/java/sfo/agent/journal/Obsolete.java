@@ -22,14 +22,12 @@ final class Obsolete {
     /** A repair can lose the newest events, and then falls back on these. */
     private static final int KEPT_DEFINITIONS = 3;
 
-    /**
-     * An event, or an earlier placeholder, that covers the ordinals from {@code first} to {@code last}.
-     *
-     * @param envelope its stored form without the event
-     */
+    /** An event, or an earlier placeholder, that covers the ordinals from {@code first} to {@code last}. */
     static final class Span {
         final byte[] key;
+        /** The stored form, without the event. */
         final PersistentMessage envelope;
+
         final long first;
         final long last;
 

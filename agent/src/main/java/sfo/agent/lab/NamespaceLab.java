@@ -2,6 +2,7 @@ package sfo.agent.lab;
 
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -425,8 +426,27 @@ public final class NamespaceLab implements WebLab {
         Path files = folder.resolve("client");
         return List.of(
                 new NfsHandle(client, "nfs://" + ADDRESS + "/n/records", files, RecordWriter.PACE),
-                NewConnections.smb(client, "//" + ADDRESS + "/s", files),
-                NewConnections.nfs(client, "nfs://" + ADDRESS + "/n", files));
+                NewConnections.smb(client, "//" + ADDRESS + "/s", files, () -> accepts(445)),
+                NewConnections.nfs(client, "nfs://" + ADDRESS + "/n", files, () -> accepts(2049)));
+    }
+
+    /** Whether the failover address accepts a connection from the client within 30 ms. */
+    private boolean accepts(int port) {
+        try {
+            return Namespace.named("/proc/" + client.pid() + "/ns/net")
+                    .call(
+                            () -> {
+                                try (Socket socket = new Socket()) {
+                                    socket.connect(new InetSocketAddress(Cidr.literal("address", ADDRESS), port), 30);
+                                    return true;
+                                } catch (IOException unreachable) {
+                                    return false;
+                                }
+                            },
+                            Call.within(Duration.ofSeconds(5)));
+        } catch (HostException e) {
+            throw new IllegalStateException("cannot enter the client's network: " + e.getMessage(), e);
+        }
     }
 
     @Override

@@ -14,13 +14,19 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
+import sfo.agent.rules.readiness.ComparisonRules.Verdict;
 import sfo.ops.exec.Exec;
 
 /**
  * A workload of new connections. Every second, a standard client connects, writes a record under a new name and reads
  * it back. An attempt is abandoned after 2 s, and later attempts run meanwhile. The number of concurrent attempts is
  * kept low enough for a small machine to serve them.
+ *
+ * <p>An attempt first waits until the server accepts a connection. A client whose first SYN is lost retries only after a
+ * second, which would otherwise be measured as part of the outage.
  */
 final class NewConnections implements Workload {
     private static final long PACE_MILLIS = 1000;
@@ -40,6 +46,7 @@ final class NewConnections implements Workload {
     private final Sandbox client;
     private final Path files;
     private final Words words;
+    private final BooleanSupplier accepts;
     private final long seed = System.nanoTime();
     private final IoLog log = new IoLog();
     private final AtomicLong next = new AtomicLong();
@@ -48,7 +55,8 @@ final class NewConnections implements Workload {
     private final ThreadPoolExecutor attempts =
             (ThreadPoolExecutor) Executors.newFixedThreadPool(AT_ONCE, NewConnections::daemon);
 
-    private NewConnections(String name, Sandbox client, Path files, Words words) {
+    private NewConnections(String name, Sandbox client, Path files, BooleanSupplier accepts, Words words) {
+        this.accepts = accepts;
         this.name = name;
         this.client = client;
         this.files = files;
@@ -61,8 +69,8 @@ final class NewConnections implements Workload {
         return thread;
     }
 
-    static NewConnections smb(Sandbox client, String share, Path files) {
-        return new NewConnections("SMB, new connections", client, files, new Words() {
+    static NewConnections smb(Sandbox client, String share, Path files, BooleanSupplier accepts) {
+        return new NewConnections("SMB, new connections", client, files, accepts, new Words() {
             @Override
             public List<List<String>> putAndGet(Path local, String name) {
                 return List.of(smbclient("put " + local + " " + name + "; get " + name + " -"));
@@ -81,8 +89,8 @@ final class NewConnections implements Workload {
         });
     }
 
-    static NewConnections nfs(Sandbox client, String export, Path files) {
-        return new NewConnections("NFS, new connections", client, files, new Words() {
+    static NewConnections nfs(Sandbox client, String export, Path files, BooleanSupplier accepts) {
+        return new NewConnections("NFS, new connections", client, files, accepts, new Words() {
             @Override
             public List<List<String>> putAndGet(Path local, String name) {
                 String url = export + "/" + name;
@@ -114,9 +122,10 @@ final class NewConnections implements Workload {
     @Override
     public void start() throws IOException {
         long begin = System.nanoTime();
-        var unused = pace.scheduleAtFixedRate(
+        var unused = pace.scheduleWithFixedDelay(
                 () -> {
                     if (attempts.getActiveCount() < AT_ONCE) {
+                        awaitServer();
                         attempts.execute(() -> attempt(next.getAndIncrement()));
                     }
                 },
@@ -131,6 +140,12 @@ final class NewConnections implements Workload {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted while " + name + " was starting", e);
+        }
+    }
+
+    private void awaitServer() {
+        while (!pace.isShutdown() && !accepts.getAsBoolean()) {
+            LockSupport.parkNanos(Duration.ofMillis(5).toNanos());
         }
     }
 

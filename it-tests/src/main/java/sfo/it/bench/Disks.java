@@ -100,7 +100,7 @@ final class Disks {
     }
 
     private static String socket() {
-        return "--ioengine=nbd --offset=640M --uri=nbd+unix:///vol?socket=$(echo /run/sfo-*/mirror/demo/raw/nbd)";
+        return "--ioengine=nbd --offset=640M --uri=nbd+unix:///vol?socket=$(find /run -type s -path '*raw/nbd')";
     }
 
     private void local() throws IOException {

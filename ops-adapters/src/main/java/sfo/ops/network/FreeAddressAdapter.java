@@ -38,6 +38,7 @@ final class FreeAddressAdapter implements Adapter<FreeAddress> {
     private final Namespace host;
     private final Needs needs;
     private final Map<FreeAddress, Verdict> verdicts = new ConcurrentHashMap<>();
+    private final Map<String, Object> probes = new ConcurrentHashMap<>();
     private final Map<String, ReentrantLock> spares = new ConcurrentHashMap<>();
 
     FreeAddressAdapter(Ip ip, Namespace host, Needs needs) {
@@ -63,6 +64,15 @@ final class FreeAddressAdapter implements Adapter<FreeAddress> {
 
     @Override
     public Facts inspect(FreeAddress resource, Call call) throws HostException {
+        // A step waits for the probe that was started ahead of it, and uses its result.
+        synchronized (
+                probes.computeIfAbsent(
+                        resource.group() + "/" + resource.definition().slot(), slot -> new Object())) {
+            return recentOrNew(resource, call);
+        }
+    }
+
+    private Facts recentOrNew(FreeAddress resource, Call call) throws HostException {
         Verdict last = verdicts.get(resource);
         if (last != null && System.nanoTime() - last.nanos() < FRESH) {
             return last.facts();

@@ -16,6 +16,7 @@ import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Mac;
 import sfo.protocol.model.MacChoice;
+import sfo.protocol.model.Nic;
 import sfo.protocol.model.ResourceNames;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.SmbModules;
@@ -119,6 +120,18 @@ public final class Planner {
             steps.add(new Step("services.auto", Phase.SERVICES, services, mounted, 10_000, false));
         }
         return new Plan(group, in.appliance(), in.from(), steps);
+    }
+
+    /**
+     * Whether a step may be inspected before its saga begins. That includes the duplicate-address check, which takes longer
+     * than all other steps together, unless it has to bring up a spare NIC.
+     */
+    public static boolean mayInspectAhead(Step step) {
+        return !step.resource().isProof()
+                || (step.resource() instanceof Resource.FreeAddress check
+                        && Optional.ofNullable(check.definition().nics().get(check.appliance()))
+                                .filter(nic -> nic.use() == Nic.Use.SHARED)
+                                .isPresent());
     }
 
     /** The same, where nothing but the disks that all reach keeps the former holder from writing there. */

@@ -15,6 +15,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.readiness.UndoRules;
 import sfo.protocol.json.Json;
@@ -24,6 +26,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Lease;
 import sfo.protocol.model.Mac;
 import sfo.protocol.model.MacChoice;
+import sfo.protocol.model.Nic;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
@@ -415,5 +418,13 @@ class PlannerTest {
                 .map(s -> s.phase() + " " + s.id() + (s.after().isEmpty() ? "" : " < " + String.join(" ", s.after()))
                         + "\n")
                 .collect(Collectors.joining());
+    }
+
+    @ParameterizedTest
+    @EnumSource(Nic.Use.class)
+    void theDuplicateAddressCheckRunsAheadOnlyIfItChangesNothing(Nic.Use use) {
+        FailoverInterface slot = Sample.slot("fo0", "10.0.0.9/24").on(Map.of("b", new Nic("eth0", use)));
+        Step check = new Step("free", Phase.NETWORK, new Resource.FreeAddress("g", slot, "b"), List.of(), 1000, true);
+        assertThat(Planner.mayInspectAhead(check)).isEqualTo(use == Nic.Use.SHARED);
     }
 }
