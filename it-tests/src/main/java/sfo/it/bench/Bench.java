@@ -162,7 +162,13 @@ public final class Bench implements Callable<Integer> {
                 beside(PEERS.get(count), count);
             }
         }
-        System.out.printf("%-52s %9s %-4s %8s %6s%n", "median of " + runs, "", "", disks ? "plain" : "limit", "ratio");
+        System.out.printf(
+                "%-52s %9s %-4s %8s %6s%n",
+                journal || !scale.isEmpty() ? "one run" : "median of " + runs,
+                "",
+                "",
+                disks ? "plain" : "limit",
+                "ratio");
         figures.values().forEach(figure -> System.out.println(figure.line()));
         if (json != null) {
             Files.writeString(json, Json.text(Map.of("mode", mode, "figures", figures.values())));
