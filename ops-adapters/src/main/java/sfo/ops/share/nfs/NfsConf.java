@@ -78,19 +78,29 @@ public final class NfsConf {
      * contain the ID of the underlying file system and so stay valid only on a block-level replica.
      */
     static String render(NfsServer server, Map<String, List<Host>> addresses) throws HostException {
+        return rendered(server, addresses).config();
+    }
+
+    /** The results of {@link #render} and {@link #exports}. */
+    record Rendered(String config, String exports) {}
+
+    /** Decodes the shares only once, which counts in a failover with many exports. */
+    static Rendered rendered(NfsServer server, Map<String, List<Host>> addresses) throws HostException {
+        List<Block> blocks = blocks(server);
         StringBuilder out = new StringBuilder(NfsGlobals.render(server));
-        for (Block block : blocks(server)) {
+        for (Block block : blocks) {
             export(out, server, block, addresses);
         }
-        return out.toString();
+        return new Rendered(out.toString(), exports(blocks));
     }
 
     /** The IDs and mount paths that the server reports when it serves all exports, sorted. */
     static String exports(NfsServer server) throws HostException {
-        return blocks(server).stream()
-                .map(block -> block.id + block.pseudo)
-                .sorted()
-                .collect(Collectors.joining(" "));
+        return exports(blocks(server));
+    }
+
+    private static String exports(List<Block> blocks) {
+        return blocks.stream().map(block -> block.id + block.pseudo).sorted().collect(Collectors.joining(" "));
     }
 
     /** Whether a reload gets from one configuration to the other. Ganesha does not move an export in its NFSv4 tree. */

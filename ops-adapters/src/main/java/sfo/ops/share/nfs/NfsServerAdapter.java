@@ -117,9 +117,9 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
     @Override
     public void apply(NfsServer resource, Call call) throws HostException {
         ShareDirectories.require(resource.shares(), resource.mounts());
-        String config = NfsConf.render(resource, addresses.lookUp(resource, call));
+        NfsConf.Rendered rendered = NfsConf.rendered(resource, addresses.lookUp(resource, call));
         RunFiles.folder(Path.of(resource.state()), "rwxr-xr-x");
-        make(resource, config, NfsConf.exports(resource), call);
+        make(resource, rendered.config(), rendered.exports(), call);
     }
 
     /** Records of clients are folders, which Ganesha does not sync: without this a power cut may forget the newest. */
