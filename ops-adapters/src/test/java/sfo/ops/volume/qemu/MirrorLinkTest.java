@@ -593,15 +593,15 @@ class MirrorLinkTest {
         });
     }
 
-    /** Bytes that the daemon of a replica has written since it began: to its disk, and some to its primary. */
+    /** Bytes that the daemon of a replica has written since it began. Native asynchronous I/O is not in wchar. */
     private static long written(MirrorRig.Appliance replica) throws Exception {
         long[] bytes = new long[1];
         replica.mirror.with(GROUP, "v1", side -> {
             Path io = Path.of("/proc/" + side.coreDaemon.pid().orElseThrow() + "/io");
             bytes[0] = linesOf(io)
-                    .filter(line -> line.startsWith("wchar: "))
-                    .mapToLong(line -> Long.parseLong(line.substring(7)))
-                    .findFirst()
+                    .filter(line -> line.matches("(wchar|write_bytes): \\d+"))
+                    .mapToLong(line -> Long.parseLong(line.substring(line.indexOf(' ') + 1)))
+                    .max()
                     .orElseThrow();
         });
         return bytes[0];
