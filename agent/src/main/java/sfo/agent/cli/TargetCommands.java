@@ -83,7 +83,7 @@ final class TargetCommands extends CommandGroup {
             description = {
                 "Create an iSCSI target with one or more LUNs.",
                 "Run this command on the active appliance. The target is available immediately.",
-                "Each LUN is a fully allocated file, luns/NAME-NUMBER, on the volume. If the file exists, it is"
+                "Each new LUN is a fully allocated file, luns/NAME-NUMBER, on the volume. If the file exists, it is"
                         + " served with its current contents. On a synchronous mirror, a write is acknowledged when it is on"
                         + " disk on both replicas."
             },

@@ -55,7 +55,7 @@ public final class SmbPasswords {
     }
 
     public synchronized Set<String> usersIn(Path database, String group, Path state, Call call) throws HostException {
-        return names(run(group, state, "", call, "pdbedit", "-s", "--backend=" + backend(database, group), "--list"));
+        return names(query(database, group, state, call, "--list"));
     }
 
     /** pdbedit cannot copy from one tdb file to another, and reports success even if it copies nothing. */
@@ -74,16 +74,7 @@ public final class SmbPasswords {
     }
 
     private String unusedSid(Path database, String group, Path state, String user, Call call) throws HostException {
-        String sid = sids(run(
-                        group,
-                        state,
-                        "",
-                        call,
-                        "pdbedit",
-                        "-s",
-                        "--backend=" + backend(database, group),
-                        "-Lv",
-                        "--user=" + user))
+        String sid = sids(query(database, group, state, call, "-Lv", "--user=" + user))
                 .findFirst()
                 .orElseThrow(() -> new HostException(database + " has no SID for user " + user));
         if (!users(group, state, call).contains(user)
@@ -101,17 +92,7 @@ public final class SmbPasswords {
 
     /** The format of smbpasswd(5) has no RID, so Samba derives one from the Unix ID. */
     private String withoutRid(Path database, String group, Path state, String user, Call call) throws HostException {
-        String entry = run(
-                group,
-                state,
-                "",
-                call,
-                "pdbedit",
-                "-s",
-                "--backend=" + backend(database, group),
-                "--list",
-                "--smbpasswd-style",
-                "--user=" + user);
+        String entry = query(database, group, state, call, "--list", "--smbpasswd-style", "--user=" + user);
         Path file = scratch(group).resolve("smbpasswd");
         RunFiles.write(file, entry);
         return "smbpasswd:" + file;
@@ -129,6 +110,13 @@ public final class SmbPasswords {
                     "group " + group + " has another SID, which cannot change while the group has SMB shares or"
                             + " users with passwords. No changes were made. Remove those first, or omit --server-sid");
         }
+    }
+
+    /** Runs pdbedit on another server's database. */
+    private String query(Path database, String group, Path state, Call call, String... arguments) throws HostException {
+        String[] all = Stream.concat(Stream.of("--backend=" + backend(database, group)), Stream.of(arguments))
+                .toArray(String[]::new);
+        return run(group, state, "", call, "pdbedit", "-s", all);
     }
 
     /** A copy for the next {@link #run}, because pdbedit converts an older database in place. */
