@@ -157,7 +157,7 @@ final class SmbConfReader {
             }
             return new SmbShareImport(name, settings, warnings).convert(file);
         } catch (Invalid e) {
-            return new Import.Skipped(file, name, String.valueOf(e.getMessage()));
+            return new Import.Skipped(file, "[" + name + "]", String.valueOf(e.getMessage()));
         }
     }
 }

@@ -152,8 +152,8 @@ class ShareImporterTest {
         assertThat(open.clients()).as("the global list still applies").isEqualTo(docs.clients());
 
         Map<String, String> why = skipped(items);
-        assertThat(why.get("printers")).contains("printers");
-        assertThat(why.get("off")).contains("an enabled share");
+        assertThat(why.get("[printers]")).contains("printers");
+        assertThat(why.get("[off]")).contains("an enabled share");
         assertThat(why.get("[global]")).contains("workgroup").doesNotContain("create mask");
         assertThat(why).containsKey("[global] unknown parameter \"colour\"");
     }
