@@ -12,6 +12,7 @@ import akka.persistence.typed.javadsl.Effect;
 import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
 import akka.persistence.typed.javadsl.SignalHandler;
+import akka.serialization.SerializationExtension;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -206,6 +207,7 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
             mayOpen = before(longer.until());
         } else if (order instanceof Prepare prepare && state.opened().isEmpty()) {
             ahead = Ahead.look(runner, prepare.plan().steps(), Duration.ofMillis(prepare.afterMillis()));
+            WarmUp.start(runner, SerializationExtension.get(context.getSystem()), prepare);
         } else if (order instanceof Look) {
             look(state);
         } else if (order instanceof Adjust adjust) {

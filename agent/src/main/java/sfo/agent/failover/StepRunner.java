@@ -110,6 +110,18 @@ public final class StepRunner implements AutoCloseable {
         return blocking(() -> adapter(resource).inspect(resource, Call.within(limit)));
     }
 
+    /** See {@link Adapter#warmUp}. A failure is left to the step itself to report. */
+    void warmUp(Resource resource) {
+        blocking(() -> {
+            try {
+                adapter(resource).warmUp(resource);
+            } catch (HostException e) {
+                log.debug("cannot warm up {}: {}", resource.title(), e.getMessage());
+            }
+            return resource;
+        });
+    }
+
     /** Applies. If the adapter fails or its time runs out, what is true on the host decides. */
     public CompletionStage<Outcome> apply(String saga, Step step) {
         return apply(saga, step, () -> "");

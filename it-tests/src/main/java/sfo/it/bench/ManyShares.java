@@ -141,6 +141,7 @@ public final class ManyShares implements AutoCloseable {
     double pause(String active, String standby, String command) throws IOException, InterruptedException {
         sfo.awaitMirrors(active, standby, LIMIT);
         sfo.awaitDone(active, LIMIT, (command + " --dry-run").split(" "));
+        TimeUnit.SECONDS.sleep(3); // until heartbeats have reported the clients' connections
         long begin = System.nanoTime();
         sfo.must(active, command.split(" "));
         IoLog log = clients.get(0).log();

@@ -23,6 +23,12 @@ public interface Adapter<R extends Resource> {
     /** Whether {@code facts}, as {@link #inspect} found them, are what {@link #apply} brings about. */
     boolean holds(R resource, Facts facts);
 
+    /**
+     * Runs the calculations of {@link #apply} without touching the host, so that their code is loaded and compiled before
+     * clients wait for it. Called while a failover waits for its proof. By default nothing.
+     */
+    default void warmUp(R resource) throws HostException {}
+
     /** Makes it so, from whatever is true before, also after an earlier apply that was cut off anywhere. */
     void apply(R resource, Call call) throws HostException;
 

@@ -45,4 +45,9 @@ record ByKernel<R extends Resource>(Predicate<R> wanted, Adapter<R> kernel, Adap
     public void revert(R resource, Facts before, Call call) throws HostException {
         of(resource).revert(resource, before, call);
     }
+
+    @Override
+    public void warmUp(R resource) throws HostException {
+        of(resource).warmUp(resource);
+    }
 }

@@ -57,6 +57,11 @@ record WithoutOffline<R extends Resource>(Adapter<R> inner, OfflineResources off
     }
 
     @Override
+    public void warmUp(R resource) throws HostException {
+        inner.warmUp(without(resource, Set.of()));
+    }
+
+    @Override
     public void apply(R resource, Call call) throws HostException {
         if (!resource.isProof()) {
             offline.withhold(resource, OfflineResources.faults(resource).keySet());

@@ -31,6 +31,7 @@ public sealed interface GroupMessage extends PeerMessage {
      * @param abstains whether the sender may have forgotten claims: what it knows confirms nothing
      * @param leased whether the sender holds the group and passes frames only while it is confirmed
      * @param connections clients' TCP connections to the failover addresses, for a survivor to reset
+     * @param leavesFor the member to which the sender is handing the group over, so that it can prepare; or empty
      */
     record Beat(
             String from,
@@ -45,8 +46,45 @@ public sealed interface GroupMessage extends PeerMessage {
             String mark,
             Map<String, String> heard,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean abstains,
-            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean leased)
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean leased,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) String leavesFor)
             implements GroupMessage {
+        public Beat {
+            leavesFor = Objects.requireNonNullElse(leavesFor, "");
+        }
+
+        /** From a sender that is not handing the group over. */
+        public Beat(
+                String from,
+                String group,
+                String boot,
+                long definitionVersion,
+                Claim claim,
+                boolean serving,
+                boolean standingBy,
+                List<MirrorState> mirrors,
+                List<String> connections,
+                String mark,
+                Map<String, String> heard,
+                boolean abstains,
+                boolean leased) {
+            this(
+                    from,
+                    group,
+                    boot,
+                    definitionVersion,
+                    claim,
+                    serving,
+                    standingBy,
+                    mirrors,
+                    connections,
+                    mark,
+                    heard,
+                    abstains,
+                    leased,
+                    "");
+        }
+
         /** From a sender that holds nothing under a lease. */
         public Beat(
                 String from,

@@ -44,6 +44,9 @@ final class HandOverFlow {
     /** For taking the mirrors' writes. */
     static final Duration OPEN_TARGETS = Duration.ofSeconds(20);
 
+    /** By then the giver has usually closed the address. If it has not, the duplicate-address check is repeated. */
+    private static final Duration GIVER_CLOSES = Duration.ofMillis(100);
+
     private HandOverFlow() {}
 
     static void heard(DecisionContext t, GroupMessage message) {
@@ -280,6 +283,14 @@ final class HandOverFlow {
     }
 
     // --- the receiver
+
+    /** The giver has begun to release the group. The offer follows when it has finished. */
+    static void announced(DecisionContext t, String giver) {
+        if (t.standsBy() && t.mayServe()) {
+            Claim next = t.nextClaim(t.me.self());
+            t.prepare(t.plan(t.definition(), giver, next, List.of(), Optional.empty()), next, GIVER_CLOSES);
+        }
+    }
 
     private static void offered(DecisionContext t, GroupMessage.OfferPermit m) {
         boolean takes = t.standsBy()

@@ -98,7 +98,7 @@ final class PeerMessageRules {
     }
 
     private static void beat(DecisionContext t, Beat beat) {
-        boolean first = t.beats.put(beat.from(), beat) == null;
+        Beat previous = t.beats.put(beat.from(), beat);
         t.marks.put(beat.from(), beat.mark());
         beat.heard().forEach((other, mark) -> {
             if (!other.equals(t.me.self())) {
@@ -120,8 +120,12 @@ final class PeerMessageRules {
         }
         t.act(new MemberEffect.PeerMirrors(beat.from(), beat.mirrors()));
         expectWord(t, beat.from());
-        if (first) {
+        if (previous == null) {
             t.send(beat.from(), own(t));
+        }
+        if (beat.leavesFor().equals(t.me.self())
+                && (previous == null || previous.leavesFor().isEmpty())) {
+            HandOverFlow.announced(t, beat.from());
         }
         Claim highest = beat.claim().compareTo(t.state().claim()) > 0
                 ? beat.claim()
@@ -429,6 +433,7 @@ final class PeerMessageRules {
                 t.me.incarnation() + t.now.nanos(),
                 Map.copyOf(marks),
                 t.state().abstains() || !LeaseRenewal.confirms(t),
-                serving && LeaseRenewal.tellsBound(t));
+                serving && LeaseRenewal.tellsBound(t),
+                UndoFlow.destination(t));
     }
 }

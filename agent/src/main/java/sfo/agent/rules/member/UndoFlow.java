@@ -68,6 +68,16 @@ final class UndoFlow {
         }
     }
 
+    /** The member for which this appliance is releasing the group; empty if it is not. */
+    static String destination(DecisionContext t) {
+        if (!t.holds() || t.operation.flatMap(Operation::saga).isEmpty()) {
+            return "";
+        }
+        return request(t) instanceof OperatorRequest.Planned move && move.isMove()
+                ? move.request().appliance()
+                : request(t) instanceof OperatorRequest.Undo ? t.definition().home() : "";
+    }
+
     private static OperatorRequest request(DecisionContext t) {
         return t.operation.orElseThrow().what();
     }

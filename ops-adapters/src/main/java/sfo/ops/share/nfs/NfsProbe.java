@@ -29,6 +29,7 @@ public final class NfsProbe {
     private static final int PORT_MAPPER = 100000;
     private static final int NFS = 100003;
     private static final int MOUNT = 100005;
+    private static final int UNMOUNT_ALL = 4;
     private static final int TCP = 6;
     private static final String LOOPBACK = "127.0.0.1";
     private static final String NOBODY_HAS_IT = ".sfo-probe";
@@ -82,6 +83,7 @@ public final class NfsProbe {
                 said.put(
                         export.share().name(), askOne(mount, nfs, export.paths().get(0)));
             }
+            mount.call(MOUNT, 3, UNMOUNT_ALL, new Rpc.Xdr());
         } catch (IOException e) {
             exports.forEach(export -> said.putIfAbsent(export.share().name(), "no answer: " + e.getMessage()));
         }
@@ -111,7 +113,6 @@ public final class NfsProbe {
             Rpc.Xdr name = new Rpc.Xdr().opaque(handle).text(NOBODY_HAS_IT);
             status = nfs.call(NFS, 3, 3, name).getInt();
         }
-        mount.call(MOUNT, 3, 3, folder);
         if (ANSWERS.contains(status)) {
             return "";
         }

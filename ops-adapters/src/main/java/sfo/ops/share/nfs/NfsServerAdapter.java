@@ -115,6 +115,11 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
     }
 
     @Override
+    public void warmUp(NfsServer resource) throws HostException {
+        NfsConf.rendered(resource, Map.of());
+    }
+
+    @Override
     public void apply(NfsServer resource, Call call) throws HostException {
         ShareDirectories.require(resource.shares(), resource.mounts());
         NfsConf.Rendered rendered = NfsConf.rendered(resource, addresses.lookUp(resource, call));

@@ -1,5 +1,6 @@
 package sfo.ops.share.nfs;
 
+import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -16,6 +17,8 @@ final class Rpc implements AutoCloseable {
     private static final int LAST_FRAGMENT = 0x80000000;
     private static final int MAX_REPLY = 1 << 20;
     private static final int AUTH_SYS = 1;
+    private static final byte[] ROOT =
+            new Xdr().number(0).text("sfo").number(0).number(0).number(0).bytes.toByteArray();
 
     /** Arguments of a call. */
     static final class Xdr {
@@ -52,7 +55,7 @@ final class Rpc implements AutoCloseable {
             socket.setTcpNoDelay(true);
             socket.connect(to, millis);
             out = new DataOutputStream(socket.getOutputStream());
-            in = new DataInputStream(socket.getInputStream());
+            in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
         } catch (IOException e) {
             socket.close();
             throw e;
@@ -72,10 +75,9 @@ final class Rpc implements AutoCloseable {
 
     /** The results of one call, by root. @throws IOException unless the server carried it out */
     ByteBuffer call(int program, int version, int procedure, Xdr arguments) throws IOException {
-        Xdr credentials = new Xdr().number(0).text("sfo").number(0).number(0).number(0);
         Xdr head = new Xdr().number(++xid).number(0).number(2);
         head.number(program).number(version).number(procedure);
-        head.number(AUTH_SYS).opaque(credentials.bytes.toByteArray()).number(0).number(0);
+        head.number(AUTH_SYS).opaque(ROOT).number(0).number(0);
         ByteArrayOutputStream message = new ByteArrayOutputStream();
         int length = head.bytes.size() + arguments.bytes.size();
         message.writeBytes(new Xdr().number(length | LAST_FRAGMENT).bytes.toByteArray());

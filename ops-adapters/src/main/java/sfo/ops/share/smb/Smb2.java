@@ -1,5 +1,6 @@
 package sfo.ops.share.smb;
 
+import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -64,7 +65,7 @@ final class Smb2 implements AutoCloseable {
             socket.setTcpNoDelay(true);
             socket.connect(new InetSocketAddress(server, port), millis);
             out = socket.getOutputStream();
-            in = new DataInputStream(socket.getInputStream());
+            in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
             open();
         } catch (IOException e) {
             socket.close();

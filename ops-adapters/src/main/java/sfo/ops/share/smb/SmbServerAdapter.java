@@ -105,6 +105,12 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
     }
 
     @Override
+    public void warmUp(SmbServer resource) throws HostException {
+        sections(
+                SmbConf.render(resource, servers.server(resource.group(), "smb").folder()));
+    }
+
+    @Override
     public void apply(SmbServer resource, Call call) throws HostException {
         Server server = servers.server(resource.group(), "smb");
         String config = SmbConf.render(resource, server.folder());

@@ -1,0 +1,39 @@
+package sfo.agent.failover;
+
+import akka.serialization.Serialization;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import sfo.agent.rules.saga.SagaRequest;
+import sfo.protocol.events.SagaEvent;
+import sfo.protocol.model.Claim;
+import sfo.protocol.plan.Facts;
+import sfo.protocol.plan.Plan;
+import sfo.protocol.plan.Step;
+
+/** Loads and compiles the code of a saga while the saga waits to be opened. A standby has usually never run that code. */
+final class WarmUp {
+    private WarmUp() {}
+
+    static void start(StepRunner runner, Serialization serialization, SagaRequest.Prepare prepare) {
+        CompletableFuture.delayedExecutor(prepare.afterMillis(), TimeUnit.MILLISECONDS)
+                .execute(() -> {
+                    runner.blocking(() -> events(prepare.plan()).stream()
+                            .map(serialization::serialize)
+                            .toList());
+                    prepare.plan().steps().stream().map(Step::resource).forEach(runner::warmUp);
+                });
+    }
+
+    private static List<SagaEvent> events(Plan plan) {
+        Instant now = Instant.now();
+        return List.of(
+                new SagaEvent.Opened(
+                        1, "", SagaEvent.Kind.FAILOVER, plan, Claim.NONE, "", "", "", Optional.empty(), now),
+                new SagaEvent.Checkpointed(2, Map.of("", Facts.NOTHING), now),
+                new SagaEvent.StepDone(3, "", 0, now));
+    }
+}
