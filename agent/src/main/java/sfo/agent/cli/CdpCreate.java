@@ -1,5 +1,9 @@
 package sfo.agent.cli;
 
+import sfo.protocol.model.ManagedDrbd;
+import java.util.Objects;
+import java.util.stream.Stream;
+
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -38,6 +42,7 @@ import sfo.protocol.model.Volume;
             "  sfo cdp create g1/tank --size 2T --fs xfs --backing a=/dev/sdb --backing b=/dev/sdc",
             "  sfo cdp create g1/pool --size 1T --fs zfs --backing a=/dev/sdd --backing b=/dev/sdd",
             "  sfo cdp create g1/files --keep-data --backing a=/dev/sde1 --backing b=/dev/sde",
+            "  sfo cdp create g1/fast --engine drbd --backing a=/dev/sdf --backing b=/dev/sdf",
             "  sfo cdp create g1/db --drbd r0 --size 500G",
             "  sfo cdp create g1/vm --shared /dev/disk/by-id/wwn-0x5000c500a1b2c3d4 --size 4T",
             "  sfo cdp create g1/vm --iscsi 10.78.0.9,iqn.2026-01.com.example:vm --size 4T",
@@ -97,6 +102,14 @@ final class CdpCreate extends Subcommand {
             description =
                     "The backing block device or file on a member. Default: a file in the agent's data directory.")
     Map<String, String> backing = new LinkedHashMap<>();
+
+    @Option(
+            names = "--engine",
+            paramLabel = "builtin|drbd",
+            description = "What mirrors the volume. Default: builtin. With drbd, the agents create and configure a DRBD"
+                    + " resource on each member's --backing block device, and --size defaults to the smaller device."
+                    + " DRBD's link is authenticated but not encrypted.")
+    String engine = "builtin";
 
     @Option(
             names = "--wipe",
@@ -167,6 +180,13 @@ final class CdpCreate extends Subcommand {
 
     @Override
     Answer run() {
+        if (!List.of("builtin", "drbd").contains(engine)) {
+            throw new Invalid("--engine", engine, "builtin or drbd");
+        }
+        boolean managed = engine.equals("drbd");
+        if (managed && (keepData || !mode.equals("sync") || !onLinkLoss.equals("solo") || Stream.of(drbd, shared, iscsi, btrfs, zfs).anyMatch(Objects::nonNull))) {
+            throw new Session.Usage("only --backing, --size, --fs, --wipe and --dry-run can be combined with --engine drbd");
+        }
         if (name != null && !name.contains("/") && (drbd != null || btrfs != null)) {
             return all(known(Names.name("group", name)));
         }
@@ -184,7 +204,7 @@ final class CdpCreate extends Subcommand {
                 ? 0
                 : size != null
                         ? Sizes.volume(size)
-                        : keepData ? 0 : ownSize(group).orElseGet(this::askedSize);
+                        : keepData || managed ? 0 : ownSize(group).orElseGet(this::askedSize);
         backing.forEach((member, path) -> {
             if (!group.members().contains(member) || !path.startsWith("/")) {
                 throw new Invalid(
@@ -246,7 +266,13 @@ final class CdpCreate extends Subcommand {
         if (keepData) {
             return KeepData.create(this, group, typed);
         }
-        Requests.NewVolumes request = new Requests.NewVolumes(group.name(), List.of(typed), Optional.empty(), wipe);
+        if (managed) {
+            if (!backing.keySet().containsAll(group.members())) {
+                throw new Session.Usage("--engine drbd needs --backing MEMBER=/dev/DEVICE for each of " + String.join(", ", group.members()));
+            }
+            backing.values().forEach(ManagedDrbd::device);
+        }
+        Requests.NewVolumes request = new Requests.NewVolumes(group.name(), List.of(typed), Optional.empty(), wipe, false, false, managed);
         return dryRun ? check(request) : submit(request);
     }
 

@@ -218,7 +218,8 @@ final class Assessor {
         Map<String, String> pools = new HashMap<>();
         for (Volume volume : group.volumes()) {
             travels.add(around.host().mountPoint(group.name(), volume.name()).toString());
-            volume.kind().hostName().ifPresent(travels::add);
+            // The file of a managed resource does not exist at boot.
+            volume.kind().hostName().filter(name -> volume.managedDrbd().isEmpty()).ifPresent(travels::add);
             if (volume.hasPool()) {
                 pools.put(
                         volume.pool(group.name()),

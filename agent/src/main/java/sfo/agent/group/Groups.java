@@ -81,7 +81,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
 
     /** Asks a peer for the backing of a replica; the answer is why it refuses, or empty. A peer may never answer. */
     public record AskReplica(
-            String appliance, Volume volume, MirrorMessage request, CompletableFuture<Optional<String>> reply) {}
+            String appliance, Volume volume, MirrorMessage request, CompletableFuture<MirrorMessage.ReplicaCreated> reply) {}
 
     /** Asks a peer for checksums of its side of a mirror. A peer may never answer. */
     record AskSums(String appliance, MirrorMessage.AskSums question, CompletableFuture<List<Long>> reply) {}
@@ -105,7 +105,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     private final ActorRef<Services.Command> services;
     private final ActorRef<UserKeeper.Command> users;
     private final Map<String, ActorRef<GroupMember.Command>> members = new HashMap<>();
-    private final Map<String, CompletableFuture<Optional<String>>> replicas = new HashMap<>();
+    private final Map<String, CompletableFuture<MirrorMessage.ReplicaCreated>> replicas = new HashMap<>();
     private final Map<String, CompletableFuture<SurveyView>> surveys = new HashMap<>();
     private final Map<String, CompletableFuture<List<Long>>> sums = new HashMap<>();
 
@@ -310,9 +310,9 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     }
 
     private void replicaCreated(MirrorMessage.ReplicaCreated m) {
-        CompletableFuture<Optional<String>> asked = replicas.remove(m.from() + " " + m.group() + " " + m.volume());
+        CompletableFuture<MirrorMessage.ReplicaCreated> asked = replicas.remove(m.from() + " " + m.group() + " " + m.volume());
         if (asked != null) {
-            asked.complete(m.refused());
+            asked.complete(m);
         }
     }
 

@@ -559,19 +559,15 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
     private void provision(MirrorMessage m, Volume volume) {
         getContext()
                 .pipeToSelf(
-                        around.runner().blocking(() -> {
-                            ReplicaRequests.carryOut(mirror(), m);
-                            return "";
-                        }),
-                        (nothing, e) -> {
+                        around.runner().blocking(() -> ReplicaRequests.carryOut(mirror(), around.self(), m)),
+ (survey, e) -> {
                             around.peers()
                                     .tell(
                                             m.from(),
                                             new MirrorMessage.ReplicaCreated(
                                                     around.self(),
                                                     m.group(),
-                                                    volume.name(),
-                                                    e == null ? Optional.empty() : Optional.of(message(e))));
+                                                    volume.name(), e == null ? Optional.empty() : Optional.of(message(e)), e == null ? survey : Optional.empty()));
                             return new Done("create", m.group(), volume.name(), e == null ? "" : message(e));
                         });
     }

@@ -1,5 +1,8 @@
 package sfo.agent.group;
 
+import sfo.protocol.model.ManagedDrbd;
+import java.util.Optional;
+
 import java.time.Duration;
 import sfo.agent.rules.readiness.ReplicaRules;
 import sfo.ops.api.Call;
@@ -14,10 +17,13 @@ public final class ReplicaRequests {
 
     private ReplicaRequests() {}
 
-    /** Carries out a request on this appliance. Blocks. */
-    public static void carryOut(Mirror mirror, MirrorMessage request) throws HostException {
+    /** Carries out a request on this appliance. Blocks. Only a DRBD survey has a result. */
+    public static Optional<ManagedDrbd.Survey> carryOut(Mirror mirror, String self, MirrorMessage request) throws HostException {
         Call call = Call.within(LIMIT);
         if (request instanceof MirrorMessage.CreateReplica m) {
+            if (m.secret().isPresent()) {
+                mirror.drbdProvider().storeSecret(m.group(), m.volume(), m.secret().get());
+            }
             mirror.create(m.group(), m.volume(), call);
         } else if (request instanceof MirrorMessage.PrepareReplica m) {
             switch (m.action()) {
@@ -26,13 +32,22 @@ public final class ReplicaRequests {
                 case WIPE -> mirror.wipeBacking(m.group(), m.volume(), call);
                 case CHECK_GROWTH -> mirror.growth().check(m.group(), m.volume(), call);
                 case GROW -> mirror.growth().prepare(m.group(), m.volume(), call);
+                case SURVEY_DRBD -> {
+                    return Optional.of(mirror.drbdProvider().survey(m.volume().backing().getOrDefault(self, ""), call));
+                }
                 case DISCARD -> {
                     MirrorState state = mirror.state(m.group(), m.volume(), call);
-                    if (state.sync() == MirrorState.Sync.NEW && !ReplicaRules.isMissing(state)) {
+                    if (m.volume().managedDrbd().isPresent()) {
+                        mirror.destroy(m.group(), m.volume(), call);
+                        if (!ReplicaRules.isMissing(state)) {
+                            mirror.wipeBacking(m.group(), m.volume(), call); // the new, empty file system
+                        }
+                    } else if (state.sync() == MirrorState.Sync.NEW && !ReplicaRules.isMissing(state)) {
                         mirror.destroy(m.group(), m.volume(), call);
                     }
                 }
             }
         }
+        return Optional.empty();
     }
 }

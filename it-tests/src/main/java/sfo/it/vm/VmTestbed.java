@@ -50,6 +50,10 @@ public final class VmTestbed implements Callable<Integer> {
         split,
         /** agents, and volumes that grow */
         grow,
+        /** agents, and a DRBD resource that they create, grow, rebuild and destroy */
+        managed,
+        /** a benchmark of DRBD and the built-in mirror */
+        speed,
         /** agents, and a group of nothing but an address */
         address
     }
@@ -75,6 +79,7 @@ public final class VmTestbed implements Callable<Integer> {
                     + " both sides that the other lacks; address: agents, and an address alone;"
                     + " ganesha, knfsd: NFSv3 locks (Ganesha only), POSIX ACLs and a client on the standby, with either NFS server;"
                     + " grow: ext4 grows on DRBD and on the built-in mirror;"
+                    + " managed: a volume created with --engine drbd; speed: a write benchmark of the mirrors;"
                     + " contract: the tests of adapters that need such a kernel;"
                     + " adapter: a volume on DRBD, without agents; lun: the same on a LUN that both reach; mirror: our"
                     + " own mirror, by the kernel's NBD client and by FUSE; memory: the same with no memory left")
@@ -109,10 +114,19 @@ public final class VmTestbed implements Callable<Integer> {
             case drbd, kernel, ganesha, knfsd -> List.of("a", "b", HeldLock.MACHINE);
             default -> Lab.APPLIANCES;
         };
-        int mebibytes = zfs != null || scenario == Scenario.kernel ? 320 : 64;
+        int mebibytes = scenario == Scenario.speed ? SpeedStory.DISK_MEBIBYTES : zfs != null || scenario == Scenario.kernel ? 320 : 64;
         try (VmLab lab = VmLab.make(machines, mebibytes, zfs == null ? null : zfs.toRealPath())) {
             lab.closeAtExit();
+            if (scenario == Scenario.speed) {
+                List<SpeedStory.Result> results = new SpeedStory(lab).measure();
+                if (json != null) {
+                    Files.writeString(json, Json.text(results));
+                }
+                return 0;
+            }
             Report report = switch (scenario) {
+                case speed -> throw new IllegalStateException("the benchmark has no report");
+                case managed -> new ManagedDrbdStory(lab).tell();
                 case contract -> new ContractStory(lab).tell();
                 case adapter -> new AdapterStory(lab).tell();
                 case lun -> new LunStory(lab).tell();

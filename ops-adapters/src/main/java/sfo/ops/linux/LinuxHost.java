@@ -1,5 +1,7 @@
 package sfo.ops.linux;
 
+import sfo.ops.volume.drbd.DrbdFiles;
+
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -116,7 +118,7 @@ public final class LinuxHost implements Host, AutoCloseable {
                 settings.run().resolve("mirror"),
                 storage,
                 exec);
-        drbd = new DrbdMirror(settings.data().resolve("drbd"), settings.mirrorAddress(), exec);
+        drbd = new DrbdMirror(settings.data().resolve("drbd"), settings.mirrorAddress(), exec, Optional.of(DrbdFiles.of(settings)));
         snapshots =
                 new SnapshotMirror(settings.data().resolve("snapshots"), storage, keys, settings.snapshotEvery(), exec);
         mirror = new VolumeBackEnds(

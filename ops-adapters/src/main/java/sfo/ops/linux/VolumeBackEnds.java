@@ -1,5 +1,7 @@
 package sfo.ops.linux;
 
+import sfo.ops.volume.DrbdProvider;
+
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -202,6 +204,11 @@ public final class VolumeBackEnds implements Mirror {
     @Override
     public void wipeBacking(String group, Volume volume, Call call) throws HostException {
         of(volume).wipeBacking(group, volume, call);
+    }
+
+    @Override
+    public DrbdProvider drbdProvider() throws HostException {
+        return drbd.drbdProvider();
     }
 
     @Override

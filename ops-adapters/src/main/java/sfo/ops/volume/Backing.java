@@ -1,5 +1,8 @@
 package sfo.ops.volume;
 
+import java.util.stream.Collectors;
+import sfo.ops.exec.Exec;
+
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -56,6 +59,28 @@ public record Backing(Path path, Volume volume) {
             throw new HostException("cannot inspect " + path + ": " + e.getMessage(), e);
         }
         needFree();
+    }
+
+    /** The signatures on a device, for people; empty if it has none. */
+    public String signatures(Exec exec, Call call) throws HostException {
+        return exec.need(call, "wipefs", "--noheadings", "--output", "TYPE,LABEL", "--", path.toString())
+                .lines()
+                .map(line -> line.strip().replaceAll(" +", " "))
+                .distinct()
+                .collect(Collectors.joining(", "));
+    }
+
+    public void wipeSignatures(Exec exec, Call call) throws HostException {
+        // Without --force, wipefs leaves a partition table inside a partition.
+        exec.need(call, "wipefs", "--all", "--force", "--", path.toString());
+    }
+
+    /** Throws if a mount, a loop device, the kernel or any process uses the backing. */
+    public void needUnused() throws HostException {
+        Optional<String> use = DeviceUsers.of(path);
+        if (use.isPresent()) {
+            throw new HostException(path + " is in use: " + use.get());
+        }
     }
 
     /** Whether the file exists and is more than a hole. */

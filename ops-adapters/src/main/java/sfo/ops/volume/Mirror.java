@@ -73,6 +73,10 @@ public interface Mirror {
         throw new HostException("--keep-data needs the built-in mirror, which this appliance does not have");
     }
 
+    default DrbdProvider drbdProvider() throws HostException {
+        throw new HostException("this appliance cannot create DRBD resources");
+    }
+
     /** Throws if {@link #recover} would not find the volume. Changes nothing. */
     default void checkRecoverable(String group, Volume volume, Call call) throws HostException {}
 

@@ -271,6 +271,7 @@ public final class Requests {
      * @param wipe whether existing data on their backings may be erased
      * @param keepData whether the one volume takes the data on the active appliance's backing, which is never wiped
      * @param dryRun whether only the checks are run
+     * @param managedDrbd whether the one volume gets a new DRBD resource; a size of 0 then means the smaller device
      */
     public record NewVolumes(
             String group,
@@ -278,7 +279,12 @@ public final class Requests {
             Optional<String> pattern,
             boolean wipe,
             boolean keepData,
-            boolean dryRun) {
+            boolean dryRun,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean managedDrbd) {
+        public NewVolumes(String group, List<NewVolume> volumes, Optional<String> pattern, boolean wipe, boolean keepData, boolean dryRun) {
+            this(group, volumes, pattern, wipe, keepData, dryRun, false);
+        }
+
         public NewVolumes(String group, List<NewVolume> volumes, Optional<String> pattern, boolean wipe) {
             this(group, volumes, pattern, wipe, false, false);
         }
@@ -288,7 +294,7 @@ public final class Requests {
         }
 
         public NewVolumes asDryRun() {
-            return new NewVolumes(group, volumes, pattern, wipe, keepData, true);
+            return new NewVolumes(group, volumes, pattern, wipe, keepData, true, managedDrbd);
         }
     }
 

@@ -25,7 +25,9 @@ public enum Feature {
     /** The agent accepts the share names, paths and options for which {@link ShareOptions#beyondFirstRelease} is present. */
     EXTENDED_SHARES,
     /** The agent stores a group's users and creates their Unix accounts. */
-    GROUP_USERS;
+    GROUP_USERS,
+    /** The agent creates and configures DRBD resources. */
+    MANAGED_DRBD;
 
     /** The names of all features of this build. */
     public static List<String> supported() {

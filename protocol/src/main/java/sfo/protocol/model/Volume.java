@@ -1,5 +1,8 @@
 package sfo.protocol.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import java.util.Objects;
+
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import java.util.HashMap;
 import java.util.List;
@@ -18,6 +21,7 @@ import java.util.Optional;
  * @param backing per member (by appliance name), the file or block device below it; or {@code drbd:RESOURCE}, see {@link #drbd},
  *     or {@code shared:/dev/DEVICE}, see {@link #shared}, or {@code btrfs:/PATH}, see {@link #subvolume}, or
  *     {@code zfs:POOL/NAME}, see {@link #dataset}
+ * @param managedDrbd present if the agents created the DRBD resource that the backing names
  */
 public record Volume(
         String name,
@@ -26,7 +30,8 @@ public record Volume(
         Mode mode,
         LinkLoss onLinkLoss,
         int port,
-        Map<String, String> backing) {
+        Map<String, String> backing,
+ @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ManagedDrbd> managedDrbd) {
     /** Begins the backing of a volume that is a DRBD resource. */
     public static final String DRBD = "drbd:";
     /** Begins the backing of a volume on a disk that every member reaches. */
@@ -79,7 +84,12 @@ public record Volume(
         BLOCK
     }
 
+    public Volume(String name, long bytes, FileSystem fileSystem, Mode mode, LinkLoss onLinkLoss, int port, Map<String, String> backing) {
+        this(name, bytes, fileSystem, mode, onLinkLoss, port, backing, Optional.empty());
+    }
+
     public Volume {
+        managedDrbd = Objects.requireNonNullElse(managedDrbd, Optional.empty());
         Names.name("volume", name);
         boolean sized = !(VolumeKind.of(backing.values()) instanceof VolumeKind.BySnapshots);
         if (sized && bytes < 16L << 20) {
@@ -106,11 +116,15 @@ public record Volume(
 
     /** The same, on this backing. */
     public Volume on(Map<String, String> other) {
-        return new Volume(name, bytes, fileSystem, mode, onLinkLoss, port, Map.copyOf(other));
+        return new Volume(name, bytes, fileSystem, mode, onLinkLoss, port, Map.copyOf(other), managedDrbd);
     }
 
     public Volume withBytes(long size) {
-        return new Volume(name, size, fileSystem, mode, onLinkLoss, port, backing);
+        return new Volume(name, size, fileSystem, mode, onLinkLoss, port, backing, managedDrbd);
+    }
+
+    public Volume withManagedDrbd(Optional<ManagedDrbd> resource) {
+        return new Volume(name, bytes, fileSystem, mode, onLinkLoss, port, backing, resource);
     }
 
     /** The DRBD resource that it is, the same on each member: then DRBD mirrors it; otherwise we do. */

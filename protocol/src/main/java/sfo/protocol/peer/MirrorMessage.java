@@ -1,5 +1,9 @@
 package sfo.protocol.peer;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import sfo.protocol.model.ManagedDrbd;
+import java.util.Objects;
+
 import java.util.List;
 import java.util.Optional;
 import sfo.protocol.model.Claim;
@@ -37,7 +41,15 @@ public sealed interface MirrorMessage extends PeerMessage {
     record WentSolo(String from, String group, Volume volume, Claim claim, String link) implements MirrorMessage {}
 
     /** Asks for (or answers with) the creation of a replica's backing. */
-    record CreateReplica(String from, String group, Volume volume) implements MirrorMessage {}
+    record CreateReplica(String from, String group, Volume volume, @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ManagedDrbd.Secret> secret) implements MirrorMessage {
+        public CreateReplica {
+            secret = Objects.requireNonNullElse(secret, Optional.empty());
+        }
+
+        public CreateReplica(String from, String group, Volume volume) {
+            this(from, group, volume, Optional.empty());
+        }
+    }
 
     /** Asks for work on a replica's backing, before or after its creation. {@link ReplicaCreated} is the answer. */
     record PrepareReplica(String from, String group, Volume volume, Action action) implements MirrorMessage {
@@ -53,12 +65,21 @@ public sealed interface MirrorMessage extends PeerMessage {
             /** Verify that the backing can hold the volume's size. */
             CHECK_GROWTH,
             /** Enlarge the backing to the volume's size. */
-            GROW
+            GROW,
+            /** Report what a new DRBD resource on the backing device has to consider. */
+            SURVEY_DRBD
         }
     }
 
-    record ReplicaCreated(String from, String group, String volume, Optional<String> refused)
-            implements MirrorMessage {}
+    record ReplicaCreated(String from, String group, String volume, Optional<String> refused, @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ManagedDrbd.Survey> drbd) implements MirrorMessage {
+        public ReplicaCreated {
+            drbd = Objects.requireNonNullElse(drbd, Optional.empty());
+        }
+
+        public ReplicaCreated(String from, String group, String volume, Optional<String> refused) {
+            this(from, group, volume, refused, Optional.empty());
+        }
+    }
 
     /** Asks what is on the receiver's side: checksums of so many pieces, from that one on. */
     record AskSums(String from, String group, Volume volume, String id, long first, int count)

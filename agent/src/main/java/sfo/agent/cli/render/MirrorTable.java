@@ -77,7 +77,7 @@ public final class MirrorTable {
             row.volume()
                     .backing()
                     .forEach((member, path) ->
-                            table.row(row.name(), String.valueOf(row.volume().port()), member, path));
+                            table.row(row.name(), String.valueOf(row.volume().port()), member, path + row.volume().managedDrbd().map(drbd -> " on " + drbd.devices().get(member)).orElse("")));
         }
         return "\n" + table.text(width);
     }

@@ -52,6 +52,7 @@ final class LocalVolumes implements VolumeOperations {
     private final GroupAccess access;
     final Replicas replicas;
     private final ExistingDataChecks existing;
+    private final DrbdPlanning drbd;
 
     /** Groups in which volumes are being created. The clean-up after one failure must not remove another command's volume. */
     private final Set<String> creating = ConcurrentHashMap.newKeySet();
@@ -62,6 +63,7 @@ final class LocalVolumes implements VolumeOperations {
         this.access = access;
         this.replicas = new Replicas(part, access);
         this.existing = new ExistingDataChecks(part, access, replicas);
+ this.drbd = new DrbdPlanning(agent, access, replicas);
     }
 
     @Override
@@ -93,12 +95,28 @@ final class LocalVolumes implements VolumeOperations {
             return CompletableFuture.completedFuture(refused.get());
         }
         GroupDefinition group = s.state().definition().orElseThrow();
+        if (n.managedDrbd()) {
+            return drbd.plan(group, known, n.volumes().get(0), volume -> checkAndCreate(n, s, List.of(volume), by, progress)
+                    .thenApply(answer -> answer.exit() != ExitCode.DONE ? answer : extended(answer, "\nDRBD resource " + volume.drbd().orElseThrow() + ": " + (volume.bytes() >> 20) + " MiB, TCP port " + volume.port() + ". " + DrbdPlanning.UNENCRYPTED + ".")));
+        }
         List<Volume> volumes;
         try {
             volumes = DefinitionRules.volumes(group, known, n.volumes());
         } catch (IllegalArgumentException e) {
             return CompletableFuture.completedFuture(Answer.of(ExitCode.USAGE, String.valueOf(e.getMessage())));
         }
+        return checkAndCreate(n, s, volumes, by, progress)
+                .thenCompose(answer -> answer.exit() != ExitCode.DONE || n.keepData() || volumes.size() != 1
+                        ? CompletableFuture.completedFuture(answer)
+                        : drbd.recommendation(group, volumes.get(0)).thenApply(line -> extended(answer, line)));
+    }
+
+    private static Answer extended(Answer answer, String more) {
+        return new Answer(answer.exit(), answer.text() + more, answer.reasons(), answer.body());
+    }
+
+    private CompletionStage<Answer> checkAndCreate(Requests.NewVolumes n, GroupViews.Known s, List<Volume> volumes, Operator by, Consumer<Progress> progress) {
+        GroupDefinition group = s.state().definition().orElseThrow();
         Supplier<CompletionStage<Answer>> checked = () -> replicas.ifUsable(
                 group.name(),
                 emptyOn(n, group),
@@ -361,6 +379,13 @@ final class LocalVolumes implements VolumeOperations {
                                                             access.self(), group.name(), volume)));
                             return answer;
                         }));
+    }
+
+    /** A replaced member must stop its managed DRBD resources, which would keep connecting to the primary. */
+    void retire(String member, GroupDefinition before) {
+        before.volumes().stream()
+                .filter(volume -> volume.managedDrbd().isPresent())
+                .forEach(volume -> agent.peers().tell(member, Groups.NAME, new MirrorMessage.DestroyReplica(access.self(), before.name(), volume)));
     }
 
     private Host host() {

@@ -80,6 +80,12 @@ final class MemberChanges {
                                 c.override()),
                         news))
                 .exceptionally(e -> Answer.of(ExitCode.ROLLED_BACK, "no changes were made: " + Failures.why(e)))
+                .thenApply(answer -> {
+                    if (answer.exit() == ExitCode.DONE) {
+                        c.out().ifPresent(out -> volumes.retire(out, s.state().definition().orElseThrow()));
+                    }
+                    return answer;
+                })
                 .thenCompose(answer -> volumes.mirrored(after.name(), mirrored, true)
                         .handle((begun, e) -> e == null ? answer : unmirrored(answer, after.name(), e)));
     }

@@ -1,5 +1,10 @@
 package sfo.agent.operations.local;
 
+import sfo.protocol.model.GroupDefinition;
+import java.util.HashMap;
+import sfo.protocol.model.ManagedDrbd;
+import java.util.Map;
+
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import java.time.Duration;
@@ -23,6 +28,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.MirrorMessage;
+import sfo.protocol.peer.MirrorMessage.ReplicaCreated;
 import sfo.protocol.peer.MirrorMessage.PrepareReplica.Action;
 
 /** Checks, creates and discards the backings of volumes, on this appliance and on peers. */
@@ -110,7 +116,17 @@ final class Replicas {
 
     /** Fails with the reasons of all members that refuse. */
     CompletionStage<Void> create(String group, List<String> members, List<Volume> volumes) {
-        return askAll(members, volumes, volume -> new MirrorMessage.CreateReplica(access.self(), group, volume))
+        return part.runner()
+                .blocking(() -> {
+                    Map<String, ManagedDrbd.Secret> secrets = new HashMap<>();
+                    for (Volume volume : volumes) {
+                        if (volume.managedDrbd().isPresent()) {
+                            secrets.put(volume.name(), part.host().mirror().drbdProvider().secret(group, volume));
+                        }
+                    }
+                    return secrets;
+                })
+                .thenCompose(secrets -> askAll(members, volumes, volume -> new MirrorMessage.CreateReplica(access.self(), group, volume, Optional.ofNullable(secrets.get(volume.name())))))
                 .thenAccept(faults -> {
                     if (!faults.isEmpty()) {
                         throw new IllegalStateException(String.join("; ", faults));
@@ -134,27 +150,33 @@ final class Replicas {
         List<CompletableFuture<Optional<String>>> all = members.stream()
                 .flatMap(member -> volumes.stream()
                         .map(volume -> ask(member, volume, request.apply(volume))
-                                .thenApply(fault -> fault.map(why -> member + ": " + why))))
+                                .thenApply(reply -> reply.refused().map(why -> member + ": " + why))))
                 .toList();
         return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
                 .thenApply(done ->
                         all.stream().flatMap(reply -> reply.join().stream()).toList());
     }
 
-    private CompletableFuture<Optional<String>> ask(String member, Volume volume, MirrorMessage request) {
+    /** Each member's reply to a DRBD survey of the volume's backing. */
+    CompletionStage<List<ReplicaCreated>> surveyDrbd(GroupDefinition group, Volume volume) {
+        MirrorMessage request = new MirrorMessage.PrepareReplica(access.self(), group.name(), volume, Action.SURVEY_DRBD);
+        List<CompletableFuture<ReplicaCreated>> all = group.members().stream().map(member -> ask(member, volume, request)).toList();
+        return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
+                .thenApply(done -> all.stream().map(CompletableFuture::join).toList());
+    }
+
+    private CompletableFuture<ReplicaCreated> ask(String member, Volume volume, MirrorMessage request) {
+        Function<String, ReplicaCreated> refusal = why -> new ReplicaCreated(member, request.group(), volume.name(), Optional.of(why));
         if (member.equals(access.self())) {
             return part.runner()
-                    .blocking(() -> {
-                        ReplicaRequests.carryOut(part.host().mirror(), request);
-                        return Optional.<String>empty();
-                    })
-                    .exceptionally(e -> Optional.of(String.valueOf(e.getMessage())))
+                    .blocking(() -> new ReplicaCreated(member, request.group(), volume.name(), Optional.empty(), ReplicaRequests.carryOut(part.host().mirror(), member, request)))
+                    .exceptionally(e -> refusal.apply(String.valueOf(e.getMessage())))
                     .toCompletableFuture();
         }
-        CompletableFuture<Optional<String>> reply = new CompletableFuture<>();
+        CompletableFuture<ReplicaCreated> reply = new CompletableFuture<>();
         part.registry().tell(new Groups.AskReplica(member, volume, request, reply));
         return reply.completeOnTimeout(
-                Optional.of("the agent did not respond within " + PEER.toSeconds() + " s"),
+                refusal.apply("the agent did not respond within " + PEER.toSeconds() + " s"),
                 PEER.toMillis(),
                 TimeUnit.MILLISECONDS);
     }

@@ -162,7 +162,9 @@ public final class Prerequisites {
                                 .map(what -> "the share " + what))
                 .or(() -> group.users().isEmpty() || survey.supports(Feature.GROUP_USERS)
                         ? Optional.empty()
-                        : Optional.of("the users of a group"));
+                        : Optional.of("the users of a group"))
+                .or(() -> hasVolume(group, v -> v.managedDrbd().isPresent()) && !survey.supports(Feature.MANAGED_DRBD)
+                        ? Optional.of("volumes created with --engine drbd") : Optional.empty());
     }
 
     private static boolean firstReleaseRequires(GroupDefinition group, String plugin) {

@@ -20,6 +20,10 @@ public record DrbdGrowth(DrbdMirror mirror, Exec exec) implements DeviceGrowth {
 
     @Override
     public void check(String group, Volume volume, Call call) throws HostException {
+        if (volume.managedDrbd().isPresent()) {
+            mirror.provisioning().requireCapacity(volume);
+            return;
+        }
         Path disk = Path.of(DrbdVolume.admin(exec, volume, call, "sh-ll-dev"));
         boolean internal = DrbdVolume.admin(exec, volume, call, "sh-md-idx").equals("internal");
         long metadata = internal ? volume.bytes() / (BYTES_PER_BITMAP_BYTE - 1) + FIXED_METADATA : 0;
@@ -35,6 +39,13 @@ public record DrbdGrowth(DrbdMirror mirror, Exec exec) implements DeviceGrowth {
     public void resize(String group, Volume volume, Growth.Replica replica, Call call) throws HostException {
         if (bytes(group, volume, call) >= volume.bytes()) {
             return;
+        }
+        if (volume.managedDrbd().isPresent()) {
+            replica.confirm(); // It must not attach its disk with the former size again.
+            DrbdVolume side = mirror.side(group, volume.name());
+            synchronized (side) {
+                side.publish(volume);
+            }
         }
         // Synchronizing the unused space would make the replica inconsistent for hours.
         DrbdVolume.admin(exec, volume, call, "--", "--assume-clean", "resize");

@@ -1,5 +1,7 @@
 package sfo.ops.volume.drbd;
 
+import sfo.ops.volume.DrbdProvider;
+
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -60,6 +62,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     private final Path data;
     private final String address;
     private final Exec exec;
+    private final Optional<DrbdFiles> files;
     private final Map<String, DrbdVolume> sides = new ConcurrentHashMap<>();
     private final List<BiConsumer<String, String>> listeners = new CopyOnWriteArrayList<>();
     private final ScheduledThreadPoolExecutor watcher;
@@ -75,6 +78,12 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
      * @param address this appliance's, for people
      */
     public DrbdMirror(Path data, String address, Exec exec) {
+        this(data, address, exec, Optional.empty());
+    }
+
+    /** @param files empty if this appliance creates no resources */
+    public DrbdMirror(Path data, String address, Exec exec, Optional<DrbdFiles> files) {
+        this.files = files;
         this.data = data;
         this.address = address;
         this.exec = exec;
@@ -88,11 +97,56 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 // what the kernel tells while this is closed
                 new ThreadPoolExecutor.DiscardPolicy());
         try {
-            RecordFile.all(data).forEach(file -> side(file.group, file.volume));
+            RecordFile.all(data).forEach(file -> restore(side(file.group, file.volume)));
         } catch (HostException e) {
             LOG.warn("Cannot monitor the DRBD volumes of this appliance: {}", e.getMessage());
         }
         ticking = watcher.scheduleWithFixedDelay(this::tick, 0, 1, TimeUnit.SECONDS);
+    }
+
+    /** A reboot removes the resource file of a managed volume. */
+    private static void restore(DrbdVolume side) {
+        try {
+            side.publish(side.file.need().volume());
+        } catch (HostException e) {
+            LOG.warn("Cannot configure DRBD for {}/{}: {}", side.file.group, side.file.volume, e.getMessage());
+        }
+    }
+
+    DrbdProvisioning provisioning() throws HostException {
+        return new DrbdProvisioning(files.orElseThrow(() -> new HostException("this appliance cannot create DRBD resources")), exec);
+    }
+
+    @Override
+    public DrbdProvider drbdProvider() throws HostException {
+        return provisioning();
+    }
+
+    @Override
+    public void checkBacking(String group, Volume volume, boolean wipe, Call call) throws HostException {
+        if (volume.managedDrbd().isPresent()) {
+            DrbdVolume side = side(group, volume.name());
+            synchronized (side) {
+                provisioning().check(side, volume, wipe, call);
+            }
+        }
+    }
+
+    @Override
+    public void verifyBacking(String group, Volume volume, Call call) throws HostException {
+        if (volume.managedDrbd().isPresent()) {
+            throw new HostException("the device of DRBD volume " + volume.name() + " can only be changed from the active appliance");
+        }
+    }
+
+    @Override
+    public void wipeBacking(String group, Volume volume, Call call) throws HostException {
+        if (volume.managedDrbd().isPresent()) {
+            DrbdVolume side = side(group, volume.name());
+            synchronized (side) {
+                provisioning().wipe(side, volume, call);
+            }
+        }
     }
 
     /** One process tells of all resources. While it does not run, each is asked. */
@@ -127,7 +181,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 key -> new DrbdVolume(
                         exec,
                         new RecordFile(group, volume, data.resolve(group)),
-                        new DrbdDisk(exec, DiskIdFile.of(data, group, volume), group)));
+                        new DrbdDisk(exec, DiskIdFile.of(data, group, volume), group), files));
     }
 
     /** What DRBD and the agent need here; nothing where no volume is on DRBD. */
@@ -261,13 +315,29 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
 
     @Override
     public void create(String group, Volume volume, Call call) throws HostException {
+        provision(group, volume, false, call);
         register(group, volume, false, call);
     }
 
     /** This copy is going to be served, so it may have writes that its peer lacks, as after the loss of that peer. */
     @Override
     public void adopt(String group, Volume volume, Call call) throws HostException {
+        provision(group, volume, true, call);
         register(group, volume, true, call);
+    }
+
+    @Override
+    public void recover(String group, Volume volume, Call call) throws HostException {
+        register(group, volume, true, call);
+    }
+
+    private void provision(String group, Volume volume, boolean source, Call call) throws HostException {
+        if (volume.managedDrbd().isPresent()) {
+            DrbdVolume side = side(group, volume.name());
+            synchronized (side) {
+                provisioning().create(side, volume, source, call);
+            }
+        }
     }
 
     private void register(String group, Volume volume, boolean source, Call call) throws HostException {
@@ -321,6 +391,10 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                     && side.status(volume, call).filter(DrbdStatus::isPrimary).isPresent()) {
                 throw new HostException("volume " + volume.name() + " of group " + group
                         + " is primary on this appliance; release it first (sfo group destroy " + group + ")");
+            }
+            if (volume.managedDrbd().isPresent()) {
+                provisioning().destroy(side, volume, call);
+                return;
             }
             side.file.forget(); // the resource is not ours to remove
             side.disk.forget();

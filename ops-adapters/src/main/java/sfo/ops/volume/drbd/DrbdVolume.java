@@ -22,6 +22,7 @@ import sfo.protocol.model.Volume;
  */
 final class DrbdVolume {
     private final Exec exec;
+    private final Optional<DrbdFiles> files;
     final RecordFile file;
     final DrbdDisk disk;
     /** The copy that is being made of what it has alone. */
@@ -34,10 +35,18 @@ final class DrbdVolume {
     /** Whether this agent's last connection attempt carries {@code --discard-my-data}. */
     private boolean discarding;
 
-    DrbdVolume(Exec exec, RecordFile file, DrbdDisk disk) {
+    DrbdVolume(Exec exec, RecordFile file, DrbdDisk disk, Optional<DrbdFiles> files) {
+ this.files = files;
         this.exec = exec;
         this.file = file;
         this.disk = disk;
+    }
+
+    /** Brings the files of a managed resource up to date. */
+    void publish(Volume volume) throws HostException {
+        if (files.isPresent()) {
+            files.get().publish(file.group, volume);
+        }
     }
 
     static String resource(Volume volume) {
@@ -121,6 +130,7 @@ final class DrbdVolume {
     DrbdStatus up(Volume volume, Call call) throws HostException {
         Optional<DrbdStatus> now = status(volume, call);
         if (now.isEmpty()) {
+            publish(volume);
             disk.requireSame(volume, call);
             exec.run(call, "modprobe", "drbd"); // what fails is said by the next one
             // The steps of drbdadm up, without connect.
@@ -160,6 +170,7 @@ final class DrbdVolume {
     void connect(Volume volume, Call call) throws HostException {
         if (up(volume, call).connection().equals("StandAlone")) {
             discarding = false;
+            publish(volume);
             admin(volume, call, "adjust");
         }
     }

@@ -1,0 +1,39 @@
+package sfo.agent.cli;
+
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import sfo.protocol.control.Requests;
+import org.junit.jupiter.api.Test;
+import static org.assertj.core.api.Assertions.assertThat;
+
+class EngineOptionTest {
+    private static final String CREATE = "cdp create g1/x --engine drbd --backing a=/dev/sdb ";
+
+    private final FakeOperations agent = new FakeOperations();
+    private final FakeConsole script = FakeConsole.script();
+
+    @Test
+    void theSizeIsLeftToTheAgent() {
+        assertThat(script.types(agent, CREATE + "--backing b=/dev/sdc --dry-run")).isZero();
+
+        Requests.NewVolumes request = (Requests.NewVolumes) agent.asked.get(0);
+        assertThat(request.managedDrbd()).isTrue();
+        assertThat(request.dryRun()).isTrue();
+        assertThat(request.volumes().get(0).bytes()).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "--wipe, for each of a",
+        "--backing b=/srv/file, a block device under /dev",
+        "--backing b=/dev/x;y, a block device under /dev",
+        "--backing b=/dev/sdc --keep-data, can be combined with --engine drbd",
+        "--backing b=/dev/sdc --mode async, can be combined with --engine drbd",
+        "--drbd r0, can be combined with --engine drbd"
+    })
+    void badArgumentsAreRefused(String arguments, String error) {
+        assertThat(script.types(agent, CREATE + arguments)).isEqualTo(2);
+        assertThat(script.err.toString().replaceAll("\\s+", " ")).contains(error);
+        assertThat(agent.asked).isEmpty();
+    }
+}

@@ -1,0 +1,218 @@
+package sfo.ops.volume.drbd;
+
+import sfo.ops.volume.Backing;
+import sfo.ops.api.Call;
+import sfo.ops.volume.DrbdProvider;
+import sfo.ops.exec.Exec;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import sfo.ops.api.HostException;
+import java.io.IOException;
+import java.util.List;
+import sfo.protocol.model.ManagedDrbd;
+import sfo.ops.volume.state.MirrorRecord;
+import java.util.Optional;
+import java.nio.file.Path;
+import sfo.ops.volume.state.RecordFile;
+import java.nio.file.StandardOpenOption;
+import sfo.protocol.model.Volume;
+
+/** Creates and removes managed DRBD resources. Call the methods that take a {@link DrbdVolume} with its monitor held. */
+final class DrbdProvisioning implements DrbdProvider {
+    private final DrbdFiles files;
+    private final Exec exec;
+
+    DrbdProvisioning(DrbdFiles files, Exec exec) {
+        this.files = files;
+        this.exec = exec;
+    }
+
+    @Override
+    public ManagedDrbd.Survey survey(String device, Call call) throws HostException {
+        if (!DrbdMirror.lacks().isEmpty()) {
+            throw new HostException("the DRBD module or drbd-utils is missing; for details, run: sfo plugin list");
+        }
+        DrbdUsage usage = DrbdUsage.read(exec, "", call);
+        usage.minors().addAll(DrbdUsage.activeMinors());
+        usage.ports().addAll(DrbdUsage.listeningPorts());
+        return new ManagedDrbd.Survey(files.addresses().getOrDefault(files.self(), ""), size(Path.of(device)), List.copyOf(usage.minors()), List.copyOf(usage.ports()));
+    }
+
+    @Override
+    public ManagedDrbd.Secret secret(String group, Volume volume) throws HostException {
+        if (recorded(new RecordFile(group, volume.name(), files.data().resolve(group))).filter(known -> id(known).equals(id(volume))).isEmpty()) {
+            files.generateSecret(group, volume);
+        }
+        return files.secret(group, volume);
+    }
+
+    @Override
+    public void storeSecret(String group, Volume volume, ManagedDrbd.Secret secret) throws HostException {
+        files.storeSecret(group, volume, secret);
+    }
+
+    private static long size(Path device) throws HostException {
+        try {
+            if (!Files.exists(device) || ((int) Files.getAttribute(device, "unix:mode") & 0xF000) != 0x6000) {
+                throw new HostException(device + " is not a block device; to list the disks, run: ls -l /dev/disk/by-id");
+            }
+            try (FileChannel channel = FileChannel.open(device, StandardOpenOption.READ)) {
+                return channel.size();
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot read " + device + ": " + e.getMessage(), e);
+        }
+    }
+
+    private Backing backing(Volume volume) throws HostException {
+        String device = volume.managedDrbd().orElseThrow().devices().get(files.self());
+        if (device == null) {
+            throw new HostException("volume " + volume.name() + " has no backing device on " + files.self());
+        }
+        return new Backing(Path.of(device), volume);
+    }
+
+    void requireCapacity(Volume volume) throws HostException {
+        Path device = backing(volume).path();
+        long capacity = ManagedDrbd.capacity(size(device));
+        if (capacity < volume.bytes()) {
+            throw new HostException(device + " holds " + capacity + " bytes besides DRBD's metadata; volume " + volume.name() + " needs " + volume.bytes());
+        }
+    }
+
+    /** Whether this appliance has a replica of this very resource, on the same disk. */
+    private boolean isIntact(DrbdVolume side, Volume volume, Call call) throws HostException {
+        Optional<Volume> recorded = recorded(side.file).filter(known -> id(known).equals(id(volume)));
+        if (recorded.isEmpty() || !backing(recorded.get()).path().equals(backing(volume).path())) {
+            return false;
+        }
+        Optional<DrbdStatus> now = side.status(volume, call);
+        if (now.isPresent()) {
+            return !now.get().disk().equals("Diskless");
+        }
+        return backing(volume).signatures(exec, call).contains("drbd") && side.disk.isSame(backing(volume).path(), volume, call);
+    }
+
+    private static Optional<Volume> recorded(RecordFile file) throws HostException {
+        return file.record().map(MirrorRecord::volume).filter(volume -> volume.managedDrbd().isPresent());
+    }
+
+    private static String id(Volume volume) {
+        return volume.managedDrbd().orElseThrow().id();
+    }
+
+    /** See {@code Mirror.checkBacking}. */
+    void check(DrbdVolume side, Volume volume, boolean wipe, Call call) throws HostException {
+        Backing backing = backing(volume);
+        requireCapacity(volume);
+        if (isIntact(side, volume, call)) {
+            return;
+        }
+        files.requireNotForeign(volume);
+        boolean ours = files.owns(volume);
+        Optional<DrbdStatus> now = side.status(volume, call);
+        String resource = DrbdVolume.resource(volume);
+        DrbdUsage others = DrbdUsage.read(exec, ours ? resource : "", call);
+        if (others.resources().contains(resource) || (now.isPresent() && (!ours || now.get().isPrimary()))) {
+            throw new HostException("DRBD resource " + resource + " already exists; choose another volume name");
+        }
+        if (now.isEmpty()) {
+            others.minors().addAll(DrbdUsage.activeMinors());
+            others.ports().addAll(DrbdUsage.listeningPorts());
+        }
+        int minor = volume.managedDrbd().orElseThrow().minor();
+        if (others.minors().contains(minor) || others.ports().contains(volume.port())) {
+            throw new HostException("DRBD minor " + minor + " or TCP port " + volume.port() + " is already in use");
+        }
+        for (String disk : others.disks()) {
+            if (isSame(Path.of(disk), backing.path())) {
+                throw new HostException(backing.path() + " is configured as the disk of another DRBD resource; see: drbdadm dump");
+            }
+        }
+        for (RecordFile other : RecordFile.all(files.data().resolveSibling("mirror"))) {
+            String used = other.need().volume().backing().getOrDefault(files.self(), "");
+            if (!used.isEmpty() && isSame(Path.of(used), backing.path())) {
+                throw new HostException(backing.path() + " is the backing storage of volume " + other.group + "/" + other.volume);
+            }
+        }
+        boolean attachedHere = now.isPresent() && isSame(Path.of(side.admin(volume, call, "sh-ll-dev")), backing.path());
+        if (!attachedHere) {
+            backing.needUnused();
+        }
+        String found = wipe ? "" : backing.signatures(exec, call);
+        if (!found.isEmpty()) {
+            throw new HostException(backing.path() + " is not empty (" + found + "); to erase it, add --wipe");
+        }
+    }
+
+    private static boolean isSame(Path first, Path second) throws HostException {
+        try {
+            return Files.exists(first) && Files.isSameFile(first, second);
+        } catch (IOException e) {
+            throw new HostException("cannot compare " + first + " with " + second + ": " + e.getMessage(), e);
+        }
+    }
+
+    void wipe(DrbdVolume side, Volume volume, Call call) throws HostException {
+        if (!isIntact(side, volume, call)) {
+            check(side, volume, true, call);
+            removeFormer(side, volume, call);
+            backing(volume).wipeSignatures(exec, call);
+        }
+    }
+
+    /**
+     * Keeps an intact replica. Otherwise writes the files and the metadata.
+     *
+     * @param source whether this replica is the source of the first synchronization
+     */
+    void create(DrbdVolume side, Volume volume, boolean source, Call call) throws HostException {
+        if (isIntact(side, volume, call)) {
+            return;
+        }
+        check(side, volume, false, call);
+        removeFormer(side, volume, call);
+        // The record comes first, so that the clean-up after a failure knows what to remove.
+        side.file.save(MirrorRecord.fresh(side.file.group, volume));
+        files.publish(side.file.group, volume);
+        exec.run(call, "modprobe", "drbd"); // drbdadm chooses the metadata format by the loaded module
+        side.admin(volume, call, "create-md", "--force");
+        if (source) {
+            side.up(volume, call);
+            side.admin(volume, call, "primary", "--force");
+            side.admin(volume, call, "secondary");
+        }
+    }
+
+    /** Stops an earlier resource of this name. Its disk is left unchanged. */
+    private void removeFormer(DrbdVolume side, Volume volume, Call call) throws HostException {
+        Optional<Volume> former = recorded(side.file);
+        stop(side, volume, call);
+        files.unpublish(volume);
+        if (former.isPresent() && !id(former.get()).equals(id(volume))) {
+            files.forgetSecret(side.file.group, former.get());
+        }
+        side.file.forget();
+        side.disk.forget();
+    }
+
+    private void stop(DrbdVolume side, Volume volume, Call call) throws HostException {
+        if (files.owns(volume) && side.status(volume, call).isPresent()) {
+            exec.need(call, "drbdsetup", "down", DrbdVolume.resource(volume));
+        }
+    }
+
+    /** Removes the resource, its files and its metadata. The file system stays on the device. */
+    void destroy(DrbdVolume side, Volume volume, Call call) throws HostException {
+        if (recorded(side.file).filter(known -> id(known).equals(id(volume))).isPresent()) {
+            // Only an attached disk is known to be this resource's.
+            boolean attached = files.owns(volume) && side.status(volume, call).filter(now -> !now.disk().equals("Diskless")).isPresent();
+            stop(side, volume, call);
+            if (attached) {
+                side.admin(volume, call, "wipe-md", "--force");
+            }
+            removeFormer(side, volume, call);
+        }
+        files.forgetSecret(side.file.group, volume);
+    }
+}

@@ -1,0 +1,58 @@
+package sfo.ops.volume.drbd;
+
+import sfo.ops.api.Call;
+import sfo.ops.exec.Exec;
+import sfo.ops.api.HostException;
+import java.util.List;
+import java.nio.file.Path;
+import java.util.regex.Pattern;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** The names, minors, ports and disks that the DRBD configuration of this host reserves. */
+record DrbdUsage(Set<String> resources, Set<Integer> minors, Set<Integer> ports, Set<String> disks) {
+    private static final Pattern NAME = Pattern.compile("\\A\"?([^\\s\"{]+)");
+    private static final Pattern MINOR = Pattern.compile("(?:\\bminor\\s+|/dev/drbd)(\\d{1,7})\\b");
+    private static final Pattern PORT = Pattern.compile("\\b(?:address|floating)\\s[^;{]*:(\\d{1,5})\\s*[;{]");
+    private static final Pattern DISK = Pattern.compile("disk\\s+\"?(/[^\\s\";\\[]+)");
+
+    /** @param except a resource to leave out */
+    static DrbdUsage read(Exec exec, String except, Call call) throws HostException {
+        Exec.Output dump = exec.run(call, "drbdadm", "dump");
+        if (!dump.ok() && !dump.err().contains("no resources defined")) {
+            // The output can contain secrets.
+            throw new HostException("the DRBD configuration of this host is invalid; for details, run: drbdadm dump");
+        }
+        return parse(dump.out(), except);
+    }
+
+    static DrbdUsage parse(String dump, String except) {
+        DrbdUsage usage = new DrbdUsage(new TreeSet<>(), new TreeSet<>(), new TreeSet<>(), new TreeSet<>());
+        List<String> sections = List.of(("\n" + dump).split("\nresource ", -1));
+        for (String section : sections.subList(1, sections.size())) {
+            List<String> name = all(NAME, section);
+            if (!name.contains(except)) {
+                usage.resources.addAll(name);
+                all(MINOR, section).forEach(minor -> usage.minors.add(Integer.valueOf(minor)));
+                all(PORT, section).forEach(port -> usage.ports.add(Integer.valueOf(port)));
+                usage.disks.addAll(all(DISK, section));
+            }
+        }
+        return usage;
+    }
+
+    /** The minors in the kernel, configured or not. */
+    static List<Integer> activeMinors() throws HostException {
+        String status = DrbdFiles.read(Path.of("/proc/diskstats")).orElse("");
+        return all(Pattern.compile(" drbd(\\d+) "), status).stream().map(Integer::valueOf).toList();
+    }
+
+    static List<Integer> listeningPorts() throws HostException {
+        String sockets = DrbdFiles.read(Path.of("/proc/net/tcp")).orElse("") + DrbdFiles.read(Path.of("/proc/net/tcp6")).orElse("");
+        return all(Pattern.compile(":([0-9A-F]{4}) 0+:0000 0A "), sockets).stream().map(hex -> Integer.valueOf(hex, 16)).toList();
+    }
+
+    private static List<String> all(Pattern pattern, String text) {
+        return pattern.matcher(text).results().map(match -> match.group(1)).toList();
+    }
+}

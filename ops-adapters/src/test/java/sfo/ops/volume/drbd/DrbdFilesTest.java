@@ -1,0 +1,79 @@
+package sfo.ops.volume.drbd;
+
+import sfo.ops.exec.Durable;
+import java.nio.file.Files;
+import sfo.ops.api.HostException;
+import java.util.List;
+import sfo.protocol.model.ManagedDrbd;
+import java.util.Map;
+import sfo.protocol.peer.MirrorMessage;
+import java.util.Optional;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Set;
+import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.Test;
+import sfo.protocol.model.Volume;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+class DrbdFilesTest {
+    private static final Volume VOLUME = new Volume("tank", 64 << 20, Volume.FileSystem.EXT4, Volume.Mode.SYNCHRONOUS, Volume.LinkLoss.SOLO, 10809,
+            Map.of("a", "drbd:sfo-g1.tank", "b", "drbd:sfo-g1.tank"),
+            Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/sdb", "b", "/dev/sdc"))));
+
+    @TempDir
+    Path root;
+
+    private DrbdFiles files() throws HostException {
+        DrbdFiles files = new DrbdFiles("a", Map.of("a", "192.0.2.1", "b", "192.0.2.2"), 0, root.resolve("data"), root.resolve("etc"), root.resolve("run"));
+        files.generateSecret("g1", VOLUME);
+        return files;
+    }
+
+    @Test
+    void theSecretIsOnlyInPrivateFilesOutsideTheBootConfiguration() throws Exception {
+        DrbdFiles files = files();
+        files.publish("g1", VOLUME);
+
+        ManagedDrbd.Secret secret = files.secret("g1", VOLUME);
+        for (String name : List.of("run/sfo-g1.tank.res", "data/g1/tank.1.secret")) {
+            assertThat(root.resolve(name)).content().contains(secret.value());
+            assertThat(Files.getPosixFilePermissions(root.resolve(name))).isEqualTo(PosixFilePermissions.fromString("rw-------"));
+        }
+        assertThat(files.stub(VOLUME)).content().doesNotContain(secret.value(), "resource ");
+        assertThat(new MirrorMessage.CreateReplica("a", "g1", VOLUME, Optional.of(secret)).toString()).doesNotContain(secret.value());
+    }
+
+    @Test
+    void aForeignFileIsNeitherOverwrittenNorRemoved() throws Exception {
+        DrbdFiles files = files();
+        Durable.write(files.stub(VOLUME), "theirs".getBytes(StandardCharsets.UTF_8));
+
+        assertThatThrownBy(() -> files.publish("g1", VOLUME)).hasMessageContaining("was not written by this agent");
+        files.unpublish(VOLUME);
+
+        assertThat(files.stub(VOLUME)).hasContent("theirs");
+    }
+
+    @Test
+    void theLocalSectionHasTheHostNameEvenIfThePeerIsNamedLikeIt() throws Exception {
+        DrbdFiles files = files();
+        assertThat(files.text(VOLUME, "b", files.secret("g1", VOLUME)))
+                .containsSubsequence("on \"b\"", "192.0.2.1:10809", "on \"b.peer\"", "192.0.2.2:10809");
+    }
+
+    @Test
+    void otherResourcesReserveTheirMinorsPortsAndDisks() {
+        DrbdUsage usage = DrbdUsage.parse("""
+                resource r0 {
+                    on a { device /dev/drbd3 minor 3; disk /dev/sdd; address ipv6 [2001:db8::1]:7788; }
+                }
+                resource ours {
+                    on a { device minor 100; disk /dev/sdb; address ipv4 192.0.2.1:10809; }
+                }
+                """, "ours");
+        assertThat(usage).isEqualTo(new DrbdUsage(Set.of("r0"), Set.of(3), Set.of(7788), Set.of("/dev/sdd")));
+    }
+}

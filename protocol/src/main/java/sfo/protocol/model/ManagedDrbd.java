@@ -1,0 +1,66 @@
+package sfo.protocol.model;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * A DRBD resource that the agents create and configure. Its shared secret is never part of a definition.
+ *
+ * @param id distinguishes the resource from an earlier one of the same name
+ * @param devices the backing block device, by member
+ */
+public record ManagedDrbd(String id, int minor, Map<String, String> devices) {
+    public ManagedDrbd {
+        if (!id.matches("[0-9a-f-]{1,36}")) {
+            throw new Invalid("DRBD resource id", id, "a UUID");
+        }
+        devices.values().forEach(ManagedDrbd::device);
+        devices = Map.copyOf(devices);
+    }
+
+    /**
+     * What a member reports before a resource is planned.
+     *
+     * @param address its mirror address
+     * @param bytes the size of its backing device
+     * @param minors those in use, or configured for another resource
+     * @param ports likewise
+     */
+    public record Survey(String address, long bytes, List<Integer> minors, List<Integer> ports) {}
+
+    /** The shared secret on its way to a replica. It is never printed. */
+    public record Secret(String value) {
+        @Override
+        public String toString() {
+            return "(hidden)";
+        }
+    }
+
+    public static String resource(String group, String volume) {
+        return "sfo-" + group + "." + volume;
+    }
+
+    /** Returns {@code path} if a resource file can name it. */
+    public static String device(String path) {
+        if (!path.matches("/dev/[A-Za-z0-9_.:+=@/-]+")) {
+            throw new Invalid("backing", path, "a block device under /dev, which DRBD requires");
+        }
+        return path;
+    }
+
+    /** The largest volume, in whole MiB, that fits on a device together with DRBD's internal metadata. */
+    public static long capacity(long deviceBytes) {
+        long metadata = deviceBytes / 32_768 + (64 << 10);
+        return Math.max(0, deviceBytes - metadata) >> 20 << 20;
+    }
+
+    /** {@code in} takes the place of {@code out}, by default on the same device path. */
+    public ManagedDrbd replacing(String out, String in, Optional<String> device) {
+        Map<String, String> next = new HashMap<>(devices);
+        String former = next.remove(out);
+        device.or(() -> Optional.ofNullable(former)).ifPresent(path -> next.put(in, path));
+        return new ManagedDrbd(id, minor, next);
+    }
+}
