@@ -1,17 +1,15 @@
 package sfo.agent.cli;
 
-import sfo.protocol.model.ManagedDrbd;
-import java.util.Objects;
-import java.util.stream.Stream;
-
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -23,6 +21,7 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
+import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Names;
 import sfo.protocol.model.Volume;
 
@@ -184,8 +183,13 @@ final class CdpCreate extends Subcommand {
             throw new Invalid("--engine", engine, "builtin or drbd");
         }
         boolean managed = engine.equals("drbd");
-        if (managed && (keepData || !mode.equals("sync") || !onLinkLoss.equals("solo") || Stream.of(drbd, shared, iscsi, btrfs, zfs).anyMatch(Objects::nonNull))) {
-            throw new Session.Usage("only --backing, --size, --fs, --wipe and --dry-run can be combined with --engine drbd");
+        if (managed
+                && (keepData
+                        || !mode.equals("sync")
+                        || !onLinkLoss.equals("solo")
+                        || Stream.of(drbd, shared, iscsi, btrfs, zfs).anyMatch(Objects::nonNull))) {
+            throw new Session.Usage(
+                    "only --backing, --size, --fs, --wipe and --dry-run can be combined with --engine drbd");
         }
         if (name != null && !name.contains("/") && (drbd != null || btrfs != null)) {
             return all(known(Names.name("group", name)));
@@ -268,11 +272,13 @@ final class CdpCreate extends Subcommand {
         }
         if (managed) {
             if (!backing.keySet().containsAll(group.members())) {
-                throw new Session.Usage("--engine drbd needs --backing MEMBER=/dev/DEVICE for each of " + String.join(", ", group.members()));
+                throw new Session.Usage("--engine drbd needs --backing MEMBER=/dev/DEVICE for each of "
+                        + String.join(", ", group.members()));
             }
             backing.values().forEach(ManagedDrbd::device);
         }
-        Requests.NewVolumes request = new Requests.NewVolumes(group.name(), List.of(typed), Optional.empty(), wipe, false, false, managed);
+        Requests.NewVolumes request =
+                new Requests.NewVolumes(group.name(), List.of(typed), Optional.empty(), wipe, false, false, managed);
         return dryRun ? check(request) : submit(request);
     }
 

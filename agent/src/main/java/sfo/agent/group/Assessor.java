@@ -219,7 +219,10 @@ final class Assessor {
         for (Volume volume : group.volumes()) {
             travels.add(around.host().mountPoint(group.name(), volume.name()).toString());
             // The file of a managed resource does not exist at boot.
-            volume.kind().hostName().filter(name -> volume.managedDrbd().isEmpty()).ifPresent(travels::add);
+            volume.kind()
+                    .hostName()
+                    .filter(name -> volume.managedDrbd().isEmpty())
+                    .ifPresent(travels::add);
             if (volume.hasPool()) {
                 pools.put(
                         volume.pool(group.name()),

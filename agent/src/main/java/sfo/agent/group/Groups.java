@@ -81,7 +81,10 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
 
     /** Asks a peer for the backing of a replica; the answer is why it refuses, or empty. A peer may never answer. */
     public record AskReplica(
-            String appliance, Volume volume, MirrorMessage request, CompletableFuture<MirrorMessage.ReplicaCreated> reply) {}
+            String appliance,
+            Volume volume,
+            MirrorMessage request,
+            CompletableFuture<MirrorMessage.ReplicaCreated> reply) {}
 
     /** Asks a peer for checksums of its side of a mirror. A peer may never answer. */
     record AskSums(String appliance, MirrorMessage.AskSums question, CompletableFuture<List<Long>> reply) {}
@@ -310,7 +313,8 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     }
 
     private void replicaCreated(MirrorMessage.ReplicaCreated m) {
-        CompletableFuture<MirrorMessage.ReplicaCreated> asked = replicas.remove(m.from() + " " + m.group() + " " + m.volume());
+        CompletableFuture<MirrorMessage.ReplicaCreated> asked =
+                replicas.remove(m.from() + " " + m.group() + " " + m.volume());
         if (asked != null) {
             asked.complete(m);
         }

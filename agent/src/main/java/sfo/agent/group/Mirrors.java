@@ -560,14 +560,16 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
         getContext()
                 .pipeToSelf(
                         around.runner().blocking(() -> ReplicaRequests.carryOut(mirror(), around.self(), m)),
- (survey, e) -> {
+                        (survey, e) -> {
                             around.peers()
                                     .tell(
                                             m.from(),
                                             new MirrorMessage.ReplicaCreated(
                                                     around.self(),
                                                     m.group(),
-                                                    volume.name(), e == null ? Optional.empty() : Optional.of(message(e)), e == null ? survey : Optional.empty()));
+                                                    volume.name(),
+                                                    e == null ? Optional.empty() : Optional.of(message(e)),
+                                                    e == null ? survey : Optional.empty()));
                             return new Done("create", m.group(), volume.name(), e == null ? "" : message(e));
                         });
     }

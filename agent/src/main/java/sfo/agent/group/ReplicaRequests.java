@@ -1,13 +1,12 @@
 package sfo.agent.group;
 
-import sfo.protocol.model.ManagedDrbd;
-import java.util.Optional;
-
 import java.time.Duration;
+import java.util.Optional;
 import sfo.agent.rules.readiness.ReplicaRules;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.Mirror;
+import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.peer.MirrorMessage;
 
@@ -18,11 +17,13 @@ public final class ReplicaRequests {
     private ReplicaRequests() {}
 
     /** Carries out a request on this appliance. Blocks. Only a DRBD survey has a result. */
-    public static Optional<ManagedDrbd.Survey> carryOut(Mirror mirror, String self, MirrorMessage request) throws HostException {
+    public static Optional<ManagedDrbd.Survey> carryOut(Mirror mirror, String self, MirrorMessage request)
+            throws HostException {
         Call call = Call.within(LIMIT);
         if (request instanceof MirrorMessage.CreateReplica m) {
             if (m.secret().isPresent()) {
-                mirror.drbdProvider().storeSecret(m.group(), m.volume(), m.secret().get());
+                mirror.drbdProvider()
+                        .storeSecret(m.group(), m.volume(), m.secret().get());
             }
             mirror.create(m.group(), m.volume(), call);
         } else if (request instanceof MirrorMessage.PrepareReplica m) {
@@ -33,7 +34,8 @@ public final class ReplicaRequests {
                 case CHECK_GROWTH -> mirror.growth().check(m.group(), m.volume(), call);
                 case GROW -> mirror.growth().prepare(m.group(), m.volume(), call);
                 case SURVEY_DRBD -> {
-                    return Optional.of(mirror.drbdProvider().survey(m.volume().backing().getOrDefault(self, ""), call));
+                    return Optional.of(
+                            mirror.drbdProvider().survey(m.volume().backing().getOrDefault(self, ""), call));
                 }
                 case DISCARD -> {
                     MirrorState state = mirror.state(m.group(), m.volume(), call);

@@ -1,10 +1,11 @@
 package sfo.agent.cli;
 
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import sfo.protocol.control.Requests;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import sfo.protocol.control.Requests;
 
 class EngineOptionTest {
     private static final String CREATE = "cdp create g1/x --engine drbd --backing a=/dev/sdb ";
@@ -14,7 +15,8 @@ class EngineOptionTest {
 
     @Test
     void theSizeIsLeftToTheAgent() {
-        assertThat(script.types(agent, CREATE + "--backing b=/dev/sdc --dry-run")).isZero();
+        assertThat(script.types(agent, CREATE + "--backing b=/dev/sdc --dry-run"))
+                .isZero();
 
         Requests.NewVolumes request = (Requests.NewVolumes) agent.asked.get(0);
         assertThat(request.managedDrbd()).isTrue();

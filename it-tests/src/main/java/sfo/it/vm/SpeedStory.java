@@ -1,15 +1,14 @@
 package sfo.it.vm;
 
-import java.util.ArrayList;
-import java.nio.file.Files;
-import java.util.HashMap;
 import java.io.IOException;
-import sfo.agent.lab.Lab;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.nio.file.Path;
 import java.util.TreeMap;
-
+import sfo.agent.lab.Lab;
 import sfo.it.vm.VmTestbed.Scenario;
 
 /** Compares the write speed of three mirrors in the same guests, each below ext4 on a partition of one disk. */
@@ -66,7 +65,8 @@ final class SpeedStory extends VmStory {
             for (Map.Entry<String, String> job : JOBS.entrySet()) {
                 for (int turn = 0; turn < VOLUMES.size(); turn++) {
                     String volume = VOLUMES.get((turn + run) % VOLUMES.size());
-                    runs.computeIfAbsent(job.getKey() + volume, key -> new ArrayList<>()).add(fio(volume, job.getValue() + " --time_based --runtime=2"));
+                    runs.computeIfAbsent(job.getKey() + volume, key -> new ArrayList<>())
+                            .add(fio(volume, job.getValue() + " --time_based --runtime=2"));
                 }
             }
         }
@@ -78,7 +78,8 @@ final class SpeedStory extends VmStory {
             for (String volume : VOLUMES) {
                 List<Long> rates = runs.getOrDefault(job + volume, List.of());
                 Result result = new Result(job, volume, rates, median(rates), (double) median(rates) / reference);
-                System.out.printf("%-11s %-8s %8d KiB/s %5.2f %s%n", job, volume, result.median(), result.ratio(), rates);
+                System.out.printf(
+                        "%-11s %-8s %8d KiB/s %5.2f %s%n", job, volume, result.median(), result.ratio(), rates);
                 results.add(result);
             }
         }
@@ -91,8 +92,14 @@ final class SpeedStory extends VmStory {
 
     /** Returns the write rate in KiB/s, field 48 of fio's terse format. fio fills its buffers with random data. */
     private long fio(String volume, String options) throws IOException {
-        String output = lab.must("a", "fio --name=speed --thread --minimal --direct=1 --size=96M --filename=/srv/sfo/demo/" + volume + "/speed " + options);
-        String line = output.lines().filter(text -> text.startsWith("3;")).findFirst().orElseThrow(() -> new IOException("unexpected output of fio: " + output));
+        String output = lab.must(
+                "a",
+                "fio --name=speed --thread --minimal --direct=1 --size=96M --filename=/srv/sfo/demo/" + volume
+                        + "/speed " + options);
+        String line = output.lines()
+                .filter(text -> text.startsWith("3;"))
+                .findFirst()
+                .orElseThrow(() -> new IOException("unexpected output of fio: " + output));
         return Long.parseLong(line.split(";", -1)[47]);
     }
 }

@@ -114,7 +114,9 @@ public final class VmTestbed implements Callable<Integer> {
             case drbd, kernel, ganesha, knfsd -> List.of("a", "b", HeldLock.MACHINE);
             default -> Lab.APPLIANCES;
         };
-        int mebibytes = scenario == Scenario.speed ? SpeedStory.DISK_MEBIBYTES : zfs != null || scenario == Scenario.kernel ? 320 : 64;
+        int mebibytes = scenario == Scenario.speed
+                ? SpeedStory.DISK_MEBIBYTES
+                : zfs != null || scenario == Scenario.kernel ? 320 : 64;
         try (VmLab lab = VmLab.make(machines, mebibytes, zfs == null ? null : zfs.toRealPath())) {
             lab.closeAtExit();
             if (scenario == Scenario.speed) {

@@ -1,7 +1,5 @@
 package sfo.ops.linux;
 
-import sfo.ops.volume.drbd.DrbdFiles;
-
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -56,6 +54,7 @@ import sfo.ops.share.smb.SmbPasswords;
 import sfo.ops.share.smb.SmbServerAdapter;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.StorageNetwork;
+import sfo.ops.volume.drbd.DrbdFiles;
 import sfo.ops.volume.drbd.DrbdMirror;
 import sfo.ops.volume.fs.BusyMounts;
 import sfo.ops.volume.fs.FileSystemCheck;
@@ -118,7 +117,8 @@ public final class LinuxHost implements Host, AutoCloseable {
                 settings.run().resolve("mirror"),
                 storage,
                 exec);
-        drbd = new DrbdMirror(settings.data().resolve("drbd"), settings.mirrorAddress(), exec, Optional.of(DrbdFiles.of(settings)));
+        drbd = new DrbdMirror(
+                settings.data().resolve("drbd"), settings.mirrorAddress(), exec, Optional.of(DrbdFiles.of(settings)));
         snapshots =
                 new SnapshotMirror(settings.data().resolve("snapshots"), storage, keys, settings.snapshotEvery(), exec);
         mirror = new VolumeBackEnds(

@@ -1,7 +1,5 @@
 package sfo.ops.linux;
 
-import sfo.ops.volume.DrbdProvider;
-
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -14,6 +12,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.DeviceGrowth;
+import sfo.ops.volume.DrbdProvider;
 import sfo.ops.volume.ExistingVolumes;
 import sfo.ops.volume.Growth;
 import sfo.ops.volume.Mirror;

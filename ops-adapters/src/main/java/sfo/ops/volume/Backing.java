@@ -1,8 +1,5 @@
 package sfo.ops.volume;
 
-import java.util.stream.Collectors;
-import sfo.ops.exec.Exec;
-
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -18,11 +15,13 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
+import sfo.ops.exec.Exec;
 import sfo.ops.exec.Native;
 import sfo.ops.volume.fs.CreatedDirectories;
 import sfo.ops.volume.fs.Mounts;

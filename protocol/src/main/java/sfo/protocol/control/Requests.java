@@ -281,7 +281,13 @@ public final class Requests {
             boolean keepData,
             boolean dryRun,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean managedDrbd) {
-        public NewVolumes(String group, List<NewVolume> volumes, Optional<String> pattern, boolean wipe, boolean keepData, boolean dryRun) {
+        public NewVolumes(
+                String group,
+                List<NewVolume> volumes,
+                Optional<String> pattern,
+                boolean wipe,
+                boolean keepData,
+                boolean dryRun) {
             this(group, volumes, pattern, wipe, keepData, dryRun, false);
         }
 

@@ -1,12 +1,11 @@
 package sfo.protocol.model;
 
-import com.fasterxml.jackson.annotation.JsonInclude;
-import java.util.Objects;
-
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -31,7 +30,7 @@ public record Volume(
         LinkLoss onLinkLoss,
         int port,
         Map<String, String> backing,
- @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ManagedDrbd> managedDrbd) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ManagedDrbd> managedDrbd) {
     /** Begins the backing of a volume that is a DRBD resource. */
     public static final String DRBD = "drbd:";
     /** Begins the backing of a volume on a disk that every member reaches. */
@@ -84,7 +83,14 @@ public record Volume(
         BLOCK
     }
 
-    public Volume(String name, long bytes, FileSystem fileSystem, Mode mode, LinkLoss onLinkLoss, int port, Map<String, String> backing) {
+    public Volume(
+            String name,
+            long bytes,
+            FileSystem fileSystem,
+            Mode mode,
+            LinkLoss onLinkLoss,
+            int port,
+            Map<String, String> backing) {
         this(name, bytes, fileSystem, mode, onLinkLoss, port, backing, Optional.empty());
     }
 

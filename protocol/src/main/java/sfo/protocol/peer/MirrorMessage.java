@@ -1,12 +1,11 @@
 package sfo.protocol.peer;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import sfo.protocol.model.ManagedDrbd;
-import java.util.Objects;
-
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 
@@ -41,7 +40,12 @@ public sealed interface MirrorMessage extends PeerMessage {
     record WentSolo(String from, String group, Volume volume, Claim claim, String link) implements MirrorMessage {}
 
     /** Asks for (or answers with) the creation of a replica's backing. */
-    record CreateReplica(String from, String group, Volume volume, @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ManagedDrbd.Secret> secret) implements MirrorMessage {
+    record CreateReplica(
+            String from,
+            String group,
+            Volume volume,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ManagedDrbd.Secret> secret)
+            implements MirrorMessage {
         public CreateReplica {
             secret = Objects.requireNonNullElse(secret, Optional.empty());
         }
@@ -71,7 +75,13 @@ public sealed interface MirrorMessage extends PeerMessage {
         }
     }
 
-    record ReplicaCreated(String from, String group, String volume, Optional<String> refused, @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ManagedDrbd.Survey> drbd) implements MirrorMessage {
+    record ReplicaCreated(
+            String from,
+            String group,
+            String volume,
+            Optional<String> refused,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ManagedDrbd.Survey> drbd)
+            implements MirrorMessage {
         public ReplicaCreated {
             drbd = Objects.requireNonNullElse(drbd, Optional.empty());
         }

@@ -76,8 +76,15 @@ public final class MirrorTable {
             Row row = (Row) one;
             row.volume()
                     .backing()
-                    .forEach((member, path) ->
-                            table.row(row.name(), String.valueOf(row.volume().port()), member, path + row.volume().managedDrbd().map(drbd -> " on " + drbd.devices().get(member)).orElse("")));
+                    .forEach((member, path) -> table.row(
+                            row.name(),
+                            String.valueOf(row.volume().port()),
+                            member,
+                            path
+                                    + row.volume()
+                                            .managedDrbd()
+                                            .map(drbd -> " on " + drbd.devices().get(member))
+                                            .orElse("")));
         }
         return "\n" + table.text(width);
     }

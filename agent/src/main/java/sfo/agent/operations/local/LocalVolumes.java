@@ -63,7 +63,7 @@ final class LocalVolumes implements VolumeOperations {
         this.access = access;
         this.replicas = new Replicas(part, access);
         this.existing = new ExistingDataChecks(part, access, replicas);
- this.drbd = new DrbdPlanning(agent, access, replicas);
+        this.drbd = new DrbdPlanning(agent, access, replicas);
     }
 
     @Override
@@ -96,8 +96,18 @@ final class LocalVolumes implements VolumeOperations {
         }
         GroupDefinition group = s.state().definition().orElseThrow();
         if (n.managedDrbd()) {
-            return drbd.plan(group, known, n.volumes().get(0), volume -> checkAndCreate(n, s, List.of(volume), by, progress)
-                    .thenApply(answer -> answer.exit() != ExitCode.DONE ? answer : extended(answer, "\nDRBD resource " + volume.drbd().orElseThrow() + ": " + (volume.bytes() >> 20) + " MiB, TCP port " + volume.port() + ". " + DrbdPlanning.UNENCRYPTED + ".")));
+            return drbd.plan(
+                    group,
+                    known,
+                    n.volumes().get(0),
+                    volume -> checkAndCreate(n, s, List.of(volume), by, progress)
+                            .thenApply(answer -> answer.exit() != ExitCode.DONE
+                                    ? answer
+                                    : extended(
+                                            answer,
+                                            "\nDRBD resource " + volume.drbd().orElseThrow() + ": "
+                                                    + (volume.bytes() >> 20) + " MiB, TCP port " + volume.port() + ". "
+                                                    + DrbdPlanning.UNENCRYPTED + ".")));
         }
         List<Volume> volumes;
         try {
@@ -115,7 +125,8 @@ final class LocalVolumes implements VolumeOperations {
         return new Answer(answer.exit(), answer.text() + more, answer.reasons(), answer.body());
     }
 
-    private CompletionStage<Answer> checkAndCreate(Requests.NewVolumes n, GroupViews.Known s, List<Volume> volumes, Operator by, Consumer<Progress> progress) {
+    private CompletionStage<Answer> checkAndCreate(
+            Requests.NewVolumes n, GroupViews.Known s, List<Volume> volumes, Operator by, Consumer<Progress> progress) {
         GroupDefinition group = s.state().definition().orElseThrow();
         Supplier<CompletionStage<Answer>> checked = () -> replicas.ifUsable(
                 group.name(),
@@ -385,7 +396,11 @@ final class LocalVolumes implements VolumeOperations {
     void retire(String member, GroupDefinition before) {
         before.volumes().stream()
                 .filter(volume -> volume.managedDrbd().isPresent())
-                .forEach(volume -> agent.peers().tell(member, Groups.NAME, new MirrorMessage.DestroyReplica(access.self(), before.name(), volume)));
+                .forEach(volume -> agent.peers()
+                        .tell(
+                                member,
+                                Groups.NAME,
+                                new MirrorMessage.DestroyReplica(access.self(), before.name(), volume)));
     }
 
     private Host host() {

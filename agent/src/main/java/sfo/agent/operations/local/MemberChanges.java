@@ -82,7 +82,9 @@ final class MemberChanges {
                 .exceptionally(e -> Answer.of(ExitCode.ROLLED_BACK, "no changes were made: " + Failures.why(e)))
                 .thenApply(answer -> {
                     if (answer.exit() == ExitCode.DONE) {
-                        c.out().ifPresent(out -> volumes.retire(out, s.state().definition().orElseThrow()));
+                        c.out()
+                                .ifPresent(out -> volumes.retire(
+                                        out, s.state().definition().orElseThrow()));
                     }
                     return answer;
                 })

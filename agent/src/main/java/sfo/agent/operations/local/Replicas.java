@@ -1,14 +1,11 @@
 package sfo.agent.operations.local;
 
-import sfo.protocol.model.GroupDefinition;
-import java.util.HashMap;
-import sfo.protocol.model.ManagedDrbd;
-import java.util.Map;
-
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -24,12 +21,14 @@ import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.Feature;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.MirrorMessage;
-import sfo.protocol.peer.MirrorMessage.ReplicaCreated;
 import sfo.protocol.peer.MirrorMessage.PrepareReplica.Action;
+import sfo.protocol.peer.MirrorMessage.ReplicaCreated;
 
 /** Checks, creates and discards the backings of volumes, on this appliance and on peers. */
 final class Replicas {
@@ -121,12 +120,18 @@ final class Replicas {
                     Map<String, ManagedDrbd.Secret> secrets = new HashMap<>();
                     for (Volume volume : volumes) {
                         if (volume.managedDrbd().isPresent()) {
-                            secrets.put(volume.name(), part.host().mirror().drbdProvider().secret(group, volume));
+                            secrets.put(
+                                    volume.name(),
+                                    part.host().mirror().drbdProvider().secret(group, volume));
                         }
                     }
                     return secrets;
                 })
-                .thenCompose(secrets -> askAll(members, volumes, volume -> new MirrorMessage.CreateReplica(access.self(), group, volume, Optional.ofNullable(secrets.get(volume.name())))))
+                .thenCompose(secrets -> askAll(
+                        members,
+                        volumes,
+                        volume -> new MirrorMessage.CreateReplica(
+                                access.self(), group, volume, Optional.ofNullable(secrets.get(volume.name())))))
                 .thenAccept(faults -> {
                     if (!faults.isEmpty()) {
                         throw new IllegalStateException(String.join("; ", faults));
@@ -159,17 +164,26 @@ final class Replicas {
 
     /** Each member's reply to a DRBD survey of the volume's backing. */
     CompletionStage<List<ReplicaCreated>> surveyDrbd(GroupDefinition group, Volume volume) {
-        MirrorMessage request = new MirrorMessage.PrepareReplica(access.self(), group.name(), volume, Action.SURVEY_DRBD);
-        List<CompletableFuture<ReplicaCreated>> all = group.members().stream().map(member -> ask(member, volume, request)).toList();
+        MirrorMessage request =
+                new MirrorMessage.PrepareReplica(access.self(), group.name(), volume, Action.SURVEY_DRBD);
+        List<CompletableFuture<ReplicaCreated>> all = group.members().stream()
+                .map(member -> ask(member, volume, request))
+                .toList();
         return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
                 .thenApply(done -> all.stream().map(CompletableFuture::join).toList());
     }
 
     private CompletableFuture<ReplicaCreated> ask(String member, Volume volume, MirrorMessage request) {
-        Function<String, ReplicaCreated> refusal = why -> new ReplicaCreated(member, request.group(), volume.name(), Optional.of(why));
+        Function<String, ReplicaCreated> refusal =
+                why -> new ReplicaCreated(member, request.group(), volume.name(), Optional.of(why));
         if (member.equals(access.self())) {
             return part.runner()
-                    .blocking(() -> new ReplicaCreated(member, request.group(), volume.name(), Optional.empty(), ReplicaRequests.carryOut(part.host().mirror(), member, request)))
+                    .blocking(() -> new ReplicaCreated(
+                            member,
+                            request.group(),
+                            volume.name(),
+                            Optional.empty(),
+                            ReplicaRequests.carryOut(part.host().mirror(), member, request)))
                     .exceptionally(e -> refusal.apply(String.valueOf(e.getMessage())))
                     .toCompletableFuture();
         }

@@ -313,7 +313,9 @@ public final class DefinitionRules {
                     throw noVolume(d, volume);
                 });
         for (Volume volume : d.volumes()) {
-            if (volume.common().isPresent() && volume.managedDrbd().isEmpty() && c.backing().containsKey(volume.name())) {
+            if (volume.common().isPresent()
+                    && volume.managedDrbd().isEmpty()
+                    && c.backing().containsKey(volume.name())) {
                 throw new Invalid(
                         "backing of " + volume.name(),
                         c.backing().get(volume.name()),
@@ -350,7 +352,12 @@ public final class DefinitionRules {
                             v.common()
                                     .orElse(c.backing()
                                             .getOrDefault(v.name(), c.rebuilds() ? backing.getOrDefault(in, "") : "")));
-                    return v.on(backing).withManagedDrbd(v.managedDrbd().map(managed -> managed.replacing(like, in, Optional.ofNullable(c.backing().get(v.name())))));
+                    return v.on(backing)
+                            .withManagedDrbd(v.managedDrbd()
+                                    .map(managed -> managed.replacing(
+                                            like,
+                                            in,
+                                            Optional.ofNullable(c.backing().get(v.name())))));
                 })
                 .toList();
         return d.withInterfaces(interfaces).withVolumes(volumes);

@@ -1,15 +1,15 @@
 package sfo.agent.rules.definition;
 
 import java.util.Collection;
-import java.util.stream.Collectors;
-import sfo.protocol.model.GroupDefinition;
 import java.util.HashSet;
-import java.util.stream.IntStream;
-import sfo.protocol.model.Invalid;
 import java.util.List;
-import sfo.protocol.model.ManagedDrbd;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Volume;
 
 /** Chooses the size, port and minor of a new DRBD resource. */
@@ -24,10 +24,20 @@ public final class ManagedDrbdRules {
      * @param bytes the requested size; 0 for the capacity of the smaller device
      * @param surveys of every member
      */
-    public static Volume plan(String group, Volume draft, long bytes, String id, Collection<GroupDefinition> known, List<ManagedDrbd.Survey> surveys) {
-        long capacity = ManagedDrbd.capacity(surveys.stream().mapToLong(ManagedDrbd.Survey::bytes).min().orElseThrow());
+    public static Volume plan(
+            String group,
+            Volume draft,
+            long bytes,
+            String id,
+            Collection<GroupDefinition> known,
+            List<ManagedDrbd.Survey> surveys) {
+        long capacity = ManagedDrbd.capacity(
+                surveys.stream().mapToLong(ManagedDrbd.Survey::bytes).min().orElseThrow());
         if (bytes > capacity) {
-            throw new Invalid("size", bytes, "at most " + (capacity >> 20) + "M, which the smaller device holds besides DRBD's metadata");
+            throw new Invalid(
+                    "size",
+                    bytes,
+                    "at most " + (capacity >> 20) + "M, which the smaller device holds besides DRBD's metadata");
         }
         Set<Integer> minors = new HashSet<>();
         Set<Integer> ports = new HashSet<>();
@@ -35,7 +45,10 @@ public final class ManagedDrbdRules {
             minors.addAll(survey.minors());
             ports.addAll(survey.ports());
         }
-        known.stream().flatMap(each -> each.volumes().stream()).flatMap(volume -> volume.managedDrbd().stream()).forEach(managed -> minors.add(managed.minor()));
+        known.stream()
+                .flatMap(each -> each.volumes().stream())
+                .flatMap(volume -> volume.managedDrbd().stream())
+                .forEach(managed -> minors.add(managed.minor()));
         String backing = Volume.DRBD + ManagedDrbd.resource(group, draft.name());
         return new Volume(
                 draft.name(),
@@ -49,6 +62,9 @@ public final class ManagedDrbdRules {
     }
 
     private static int firstFree(int from, Set<Integer> used) {
-        return IntStream.iterate(from, n -> n + 1).filter(n -> !used.contains(n)).findFirst().orElseThrow();
+        return IntStream.iterate(from, n -> n + 1)
+                .filter(n -> !used.contains(n))
+                .findFirst()
+                .orElseThrow();
     }
 }

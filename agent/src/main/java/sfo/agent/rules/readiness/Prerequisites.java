@@ -164,7 +164,8 @@ public final class Prerequisites {
                         ? Optional.empty()
                         : Optional.of("the users of a group"))
                 .or(() -> hasVolume(group, v -> v.managedDrbd().isPresent()) && !survey.supports(Feature.MANAGED_DRBD)
-                        ? Optional.of("volumes created with --engine drbd") : Optional.empty());
+                        ? Optional.of("volumes created with --engine drbd")
+                        : Optional.empty());
     }
 
     private static boolean firstReleaseRequires(GroupDefinition group, String plugin) {

@@ -1,27 +1,33 @@
 package sfo.agent.rules.definition;
 
-import sfo.protocol.model.GroupDefinition;
-import sfo.protocol.json.Json;
-import java.util.List;
-import sfo.protocol.model.ManagedDrbd;
-import java.util.Map;
-import java.util.Optional;
-import sfo.agent.rules.readiness.Prerequisites;
-import org.junit.jupiter.api.Test;
-import sfo.protocol.control.Views;
-import sfo.protocol.model.Volume;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
 import sfo.agent.rules.Sample;
+import sfo.agent.rules.readiness.Prerequisites;
+import sfo.protocol.control.Views;
+import sfo.protocol.json.Json;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.ManagedDrbd;
+import sfo.protocol.model.Volume;
 
 class ManagedDrbdRulesTest {
     private static final Volume DRAFT = Sample.volume("tank").on(Map.of("a", "/dev/sdb", "b", "/dev/sdc"));
 
     private static Volume plan(long bytes, List<GroupDefinition> known) {
-        return ManagedDrbdRules.plan("g1", DRAFT, bytes, "1", known, List.of(
-                new ManagedDrbd.Survey("10.0.0.1", 2L << 40, List.of(100), List.of(DRAFT.port() + 1)),
-                new ManagedDrbd.Survey("10.0.0.2", 1L << 40, List.of(101), List.of(DRAFT.port()))));
+        return ManagedDrbdRules.plan(
+                "g1",
+                DRAFT,
+                bytes,
+                "1",
+                known,
+                List.of(
+                        new ManagedDrbd.Survey("10.0.0.1", 2L << 40, List.of(100), List.of(DRAFT.port() + 1)),
+                        new ManagedDrbd.Survey("10.0.0.2", 1L << 40, List.of(101), List.of(DRAFT.port()))));
     }
 
     private static GroupDefinition group() {
@@ -34,7 +40,8 @@ class ManagedDrbdRulesTest {
         assertThat(volume.drbd()).contains("sfo-g1.tank");
         assertThat(volume.port()).isEqualTo(DRAFT.port() + 2);
         assertThat(volume.managedDrbd().orElseThrow().minor()).isEqualTo(102);
-        assertThat(plan(0, List.of(group())).managedDrbd().orElseThrow().minor()).isEqualTo(103);
+        assertThat(plan(0, List.of(group())).managedDrbd().orElseThrow().minor())
+                .isEqualTo(103);
     }
 
     @Test
@@ -46,8 +53,10 @@ class ManagedDrbdRulesTest {
     @Test
     void aReplacementInheritsTheDevicePathUnlessOneIsGiven() {
         ManagedDrbd drbd = plan(0, List.of()).managedDrbd().orElseThrow();
-        assertThat(drbd.replacing("b", "c", Optional.empty()).devices()).isEqualTo(Map.of("a", "/dev/sdb", "c", "/dev/sdc"));
-        assertThat(drbd.replacing("b", "b", Optional.of("/dev/sdd")).devices()).isEqualTo(Map.of("a", "/dev/sdb", "b", "/dev/sdd"));
+        assertThat(drbd.replacing("b", "c", Optional.empty()).devices())
+                .isEqualTo(Map.of("a", "/dev/sdb", "c", "/dev/sdc"));
+        assertThat(drbd.replacing("b", "b", Optional.of("/dev/sdd")).devices())
+                .isEqualTo(Map.of("a", "/dev/sdb", "b", "/dev/sdd"));
     }
 
     @Test
@@ -60,6 +69,7 @@ class ManagedDrbdRulesTest {
     @Test
     void anOlderAgentCannotJoin() {
         Views.SurveyView older = new Views.SurveyView("c", List.of(), List.of(), false, List.of());
-        assertThat(Prerequisites.toJoin(group(), older)).anyMatch(reason -> reason.text().contains("--engine drbd"));
+        assertThat(Prerequisites.toJoin(group(), older))
+                .anyMatch(reason -> reason.text().contains("--engine drbd"));
     }
 }

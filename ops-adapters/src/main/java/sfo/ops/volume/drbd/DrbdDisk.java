@@ -53,7 +53,10 @@ final class DrbdDisk {
     /** Whether {@code device} has the recorded identity, or none is recorded. */
     boolean isSame(Path device, Volume volume, Call call) throws HostException {
         Optional<DiskIdFile.Id> expected = file.read();
-        return expected.isEmpty() || DiskContent.read(exec, device, volume, call).uuid().equals(expected.get().uuid());
+        return expected.isEmpty()
+                || DiskContent.read(exec, device, volume, call)
+                        .uuid()
+                        .equals(expected.get().uuid());
     }
 
     /** Refuses a disk with data that the first synchronisation would overwrite. */

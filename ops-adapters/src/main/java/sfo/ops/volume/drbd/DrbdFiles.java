@@ -1,26 +1,26 @@
 package sfo.ops.volume.drbd;
 
-import sfo.ops.exec.Durable;
-import java.nio.file.Files;
-import java.util.HashMap;
-import java.util.HexFormat;
-import sfo.ops.api.HostException;
 import java.io.IOException;
 import java.net.Inet6Address;
 import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.LinkOption;
-import java.util.Locale;
-import sfo.protocol.model.ManagedDrbd;
-import java.util.Map;
 import java.nio.file.NoSuchFileException;
-import java.util.Optional;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
-import sfo.config.load.Settings;
-import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
-import java.net.UnknownHostException;
+import sfo.config.load.Settings;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Durable;
+import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Volume;
 
 /**
@@ -82,8 +82,13 @@ public record DrbdFiles(String self, Map<String, String> addresses, long resyncL
         Map<String, String> addresses = new HashMap<>();
         settings.peers().forEach(peer -> addresses.put(peer.appliance(), peer.mirrorAddress()));
         addresses.put(settings.appliance(), settings.mirrorAddress());
-        return new DrbdFiles(settings.appliance(), addresses, settings.resyncLimit(), settings.data().resolve("drbd"),
-                Path.of("/etc/drbd.d"), settings.run().resolve("drbd").toAbsolutePath());
+        return new DrbdFiles(
+                settings.appliance(),
+                addresses,
+                settings.resyncLimit(),
+                settings.data().resolve("drbd"),
+                Path.of("/etc/drbd.d"),
+                settings.run().resolve("drbd").toAbsolutePath());
     }
 
     Path stub(Volume volume) {
@@ -95,7 +100,9 @@ public record DrbdFiles(String self, Map<String, String> addresses, long resyncL
     }
 
     private Path secretFile(String group, Volume volume) {
-        return data.resolve(group).resolve(volume.name() + "." + volume.managedDrbd().orElseThrow().id() + ".secret");
+        return data.resolve(group)
+                .resolve(
+                        volume.name() + "." + volume.managedDrbd().orElseThrow().id() + ".secret");
     }
 
     /** A pattern, because drbdadm fails on a plain name that does not exist. */
@@ -110,7 +117,8 @@ public record DrbdFiles(String self, Map<String, String> addresses, long resyncL
 
     void requireNotForeign(Volume volume) throws HostException {
         if (Files.exists(stub(volume), LinkOption.NOFOLLOW_LINKS) && !owns(volume)) {
-            throw new HostException(stub(volume) + " was not written by this agent; move it away or choose another volume name");
+            throw new HostException(
+                    stub(volume) + " was not written by this agent; move it away or choose another volume name");
         }
     }
 
@@ -139,9 +147,12 @@ public record DrbdFiles(String self, Map<String, String> addresses, long resyncL
 
     /** Writes the files that are missing or outdated. Does nothing for a volume that is not managed on this appliance. */
     void publish(String group, Volume volume) throws HostException {
-        if (volume.managedDrbd().filter(managed -> managed.devices().containsKey(self)).isPresent()) {
+        if (volume.managedDrbd()
+                .filter(managed -> managed.devices().containsKey(self))
+                .isPresent()) {
             requireNotForeign(volume);
-            String host = read(Path.of("/proc/sys/kernel/hostname")).orElse(self).strip();
+            String host =
+                    read(Path.of("/proc/sys/kernel/hostname")).orElse(self).strip();
             write(resourceFile(volume), text(volume, host, secret(group, volume)));
             write(stub(volume), stubText(volume));
         }
@@ -154,10 +165,26 @@ public record DrbdFiles(String self, Map<String, String> addresses, long resyncL
         for (Map.Entry<String, String> device : new TreeMap<>(managed.devices()).entrySet()) {
             String member = device.getKey();
             String name = member.equals(self) ? host : member.equalsIgnoreCase(host) ? member + ".peer" : member;
-            hosts.append(String.format(Locale.ROOT, HOST, name, address(member), volume.port(), managed.minor(), device.getValue(), (volume.bytes() + 4095) / 4096 * 4));
+            hosts.append(String.format(
+                    Locale.ROOT,
+                    HOST,
+                    name,
+                    address(member),
+                    volume.port(),
+                    managed.minor(),
+                    device.getValue(),
+                    (volume.bytes() + 4095) / 4096 * 4));
         }
         long rate = resyncLimit == 0 ? MAX_RATE : Math.max(250, Math.min(MAX_RATE, resyncLimit >> 10));
-        return String.format(Locale.ROOT, RESOURCE, DrbdVolume.resource(volume), secret.value(), Math.min(rate, 100 << 10), Math.min(rate, 20 << 10), rate, hosts);
+        return String.format(
+                Locale.ROOT,
+                RESOURCE,
+                DrbdVolume.resource(volume),
+                secret.value(),
+                Math.min(rate, 100 << 10),
+                Math.min(rate, 20 << 10),
+                rate,
+                hosts);
     }
 
     private String address(String member) throws HostException {
@@ -167,7 +194,9 @@ public record DrbdFiles(String self, Map<String, String> addresses, long resyncL
         }
         try {
             InetAddress address = InetAddress.getByName(configured);
-            return address instanceof Inet6Address ? "ipv6 [" + address.getHostAddress() + "]" : address.getHostAddress();
+            return address instanceof Inet6Address
+                    ? "ipv6 [" + address.getHostAddress() + "]"
+                    : address.getHostAddress();
         } catch (UnknownHostException e) {
             throw new HostException("cannot resolve " + configured + ", the mirror address of " + member, e);
         }
@@ -203,7 +232,8 @@ public record DrbdFiles(String self, Map<String, String> addresses, long resyncL
             Path temporary = file.resolveSibling(file.getFileName() + ".new");
             Files.createDirectories(file.resolveSibling(""));
             Files.deleteIfExists(temporary);
-            Files.createFile(temporary, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+            Files.createFile(
+                    temporary, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
             Durable.write(file, text.getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
             throw new HostException("cannot write " + file + ": " + e.getMessage(), e);

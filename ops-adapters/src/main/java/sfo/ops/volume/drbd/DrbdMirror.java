@@ -1,7 +1,5 @@
 package sfo.ops.volume.drbd;
 
-import sfo.ops.volume.DrbdProvider;
-
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -29,6 +27,7 @@ import sfo.ops.exec.Exec;
 import sfo.ops.exec.Tools;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.DiskIdFile;
+import sfo.ops.volume.DrbdProvider;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.MirroredAdapter;
 import sfo.ops.volume.SplitBrainCopy;
@@ -114,7 +113,8 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     }
 
     DrbdProvisioning provisioning() throws HostException {
-        return new DrbdProvisioning(files.orElseThrow(() -> new HostException("this appliance cannot create DRBD resources")), exec);
+        return new DrbdProvisioning(
+                files.orElseThrow(() -> new HostException("this appliance cannot create DRBD resources")), exec);
     }
 
     @Override
@@ -135,7 +135,8 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     @Override
     public void verifyBacking(String group, Volume volume, Call call) throws HostException {
         if (volume.managedDrbd().isPresent()) {
-            throw new HostException("the device of DRBD volume " + volume.name() + " can only be changed from the active appliance");
+            throw new HostException(
+                    "the device of DRBD volume " + volume.name() + " can only be changed from the active appliance");
         }
     }
 
@@ -181,7 +182,8 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 key -> new DrbdVolume(
                         exec,
                         new RecordFile(group, volume, data.resolve(group)),
-                        new DrbdDisk(exec, DiskIdFile.of(data, group, volume), group), files));
+                        new DrbdDisk(exec, DiskIdFile.of(data, group, volume), group),
+                        files));
     }
 
     /** What DRBD and the agent need here; nothing where no volume is on DRBD. */

@@ -1,13 +1,13 @@
 package sfo.ops.volume.drbd;
 
-import sfo.ops.api.Call;
-import sfo.ops.exec.Exec;
-import sfo.ops.api.HostException;
-import java.util.List;
 import java.nio.file.Path;
-import java.util.regex.Pattern;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
 
 /** The names, minors, ports and disks that the DRBD configuration of this host reserves. */
 record DrbdUsage(Set<String> resources, Set<Integer> minors, Set<Integer> ports, Set<String> disks) {
@@ -44,12 +44,17 @@ record DrbdUsage(Set<String> resources, Set<Integer> minors, Set<Integer> ports,
     /** The minors in the kernel, configured or not. */
     static List<Integer> activeMinors() throws HostException {
         String status = DrbdFiles.read(Path.of("/proc/diskstats")).orElse("");
-        return all(Pattern.compile(" drbd(\\d+) "), status).stream().map(Integer::valueOf).toList();
+        return all(Pattern.compile(" drbd(\\d+) "), status).stream()
+                .map(Integer::valueOf)
+                .toList();
     }
 
     static List<Integer> listeningPorts() throws HostException {
-        String sockets = DrbdFiles.read(Path.of("/proc/net/tcp")).orElse("") + DrbdFiles.read(Path.of("/proc/net/tcp6")).orElse("");
-        return all(Pattern.compile(":([0-9A-F]{4}) 0+:0000 0A "), sockets).stream().map(hex -> Integer.valueOf(hex, 16)).toList();
+        String sockets = DrbdFiles.read(Path.of("/proc/net/tcp")).orElse("")
+                + DrbdFiles.read(Path.of("/proc/net/tcp6")).orElse("");
+        return all(Pattern.compile(":([0-9A-F]{4}) 0+:0000 0A "), sockets).stream()
+                .map(hex -> Integer.valueOf(hex, 16))
+                .toList();
     }
 
     private static List<String> all(Pattern pattern, String text) {

@@ -36,7 +36,7 @@ final class DrbdVolume {
     private boolean discarding;
 
     DrbdVolume(Exec exec, RecordFile file, DrbdDisk disk, Optional<DrbdFiles> files) {
- this.files = files;
+        this.files = files;
         this.exec = exec;
         this.file = file;
         this.disk = disk;

@@ -1,25 +1,32 @@
 package sfo.ops.volume.drbd;
 
-import sfo.ops.exec.Durable;
-import java.nio.file.Files;
-import sfo.ops.api.HostException;
-import java.util.List;
-import sfo.protocol.model.ManagedDrbd;
-import java.util.Map;
-import sfo.protocol.peer.MirrorMessage;
-import java.util.Optional;
-import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.util.Set;
-import java.nio.charset.StandardCharsets;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-import sfo.protocol.model.Volume;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Durable;
+import sfo.protocol.model.ManagedDrbd;
+import sfo.protocol.model.Volume;
+import sfo.protocol.peer.MirrorMessage;
+
 class DrbdFilesTest {
-    private static final Volume VOLUME = new Volume("tank", 64 << 20, Volume.FileSystem.EXT4, Volume.Mode.SYNCHRONOUS, Volume.LinkLoss.SOLO, 10809,
+    private static final Volume VOLUME = new Volume(
+            "tank",
+            64 << 20,
+            Volume.FileSystem.EXT4,
+            Volume.Mode.SYNCHRONOUS,
+            Volume.LinkLoss.SOLO,
+            10809,
             Map.of("a", "drbd:sfo-g1.tank", "b", "drbd:sfo-g1.tank"),
             Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/sdb", "b", "/dev/sdc"))));
 
@@ -27,7 +34,13 @@ class DrbdFilesTest {
     Path root;
 
     private DrbdFiles files() throws HostException {
-        DrbdFiles files = new DrbdFiles("a", Map.of("a", "192.0.2.1", "b", "192.0.2.2"), 0, root.resolve("data"), root.resolve("etc"), root.resolve("run"));
+        DrbdFiles files = new DrbdFiles(
+                "a",
+                Map.of("a", "192.0.2.1", "b", "192.0.2.2"),
+                0,
+                root.resolve("data"),
+                root.resolve("etc"),
+                root.resolve("run"));
         files.generateSecret("g1", VOLUME);
         return files;
     }
@@ -40,10 +53,12 @@ class DrbdFilesTest {
         ManagedDrbd.Secret secret = files.secret("g1", VOLUME);
         for (String name : List.of("run/sfo-g1.tank.res", "data/g1/tank.1.secret")) {
             assertThat(root.resolve(name)).content().contains(secret.value());
-            assertThat(Files.getPosixFilePermissions(root.resolve(name))).isEqualTo(PosixFilePermissions.fromString("rw-------"));
+            assertThat(Files.getPosixFilePermissions(root.resolve(name)))
+                    .isEqualTo(PosixFilePermissions.fromString("rw-------"));
         }
         assertThat(files.stub(VOLUME)).content().doesNotContain(secret.value(), "resource ");
-        assertThat(new MirrorMessage.CreateReplica("a", "g1", VOLUME, Optional.of(secret)).toString()).doesNotContain(secret.value());
+        assertThat(new MirrorMessage.CreateReplica("a", "g1", VOLUME, Optional.of(secret)).toString())
+                .doesNotContain(secret.value());
     }
 
     @Test
