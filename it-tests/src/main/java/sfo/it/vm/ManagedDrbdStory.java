@@ -1,16 +1,16 @@
 package sfo.it.vm;
 
 import java.io.IOException;
-import sfo.agent.lab.Lab;
 import java.util.List;
+import sfo.agent.lab.Lab;
 import sfo.agent.lab.Workload;
-
-import sfo.it.vm.VmTestbed.Scenario;
 import sfo.it.vm.VmTestbed.Report;
+import sfo.it.vm.VmTestbed.Scenario;
 
 /** The life of a volume created with {@code --engine drbd}, under a writing client. */
 final class ManagedDrbdStory extends VmStory {
-    private static final String CREATE = "cdp create demo/tank --engine drbd --backing a=/dev/ubdb --backing b=/dev/ubdb --size 40M";
+    private static final String CREATE =
+            "cdp create demo/tank --engine drbd --backing a=/dev/ubdb --backing b=/dev/ubdb --size 40M";
     private static final String RESOURCE = "sfo-demo.tank";
     /** The host name differs from the appliance name, and another resource has the first minor and port. */
     private static final String HOST = """
@@ -38,7 +38,12 @@ final class ManagedDrbdStory extends VmStory {
     void define() throws IOException {
         lab.must("b", "mkfs.ext4 -q /dev/ubdb");
         Hands.expect(lab.sfo("a", LIMIT, List.of(CREATE.split(" "))).err(), "is not empty (ext4)");
-        Hands.expect(sfo.must("a", "cdp create demo/tank --size 40M --backing a=/dev/ubdb --backing b=/dev/ubdb --wipe --dry-run".split(" ")), "--engine drbd");
+        Hands.expect(
+                sfo.must(
+                        "a",
+                        "cdp create demo/tank --size 40M --backing a=/dev/ubdb --backing b=/dev/ubdb --wipe --dry-run"
+                                .split(" ")),
+                "--engine drbd");
         Hands.expect(sfo.must("a", (CREATE.replace(" --size 40M", "") + " --wipe --dry-run").split(" ")), "63 MiB");
         Hands.expect(sfo.must("a", (CREATE + " --wipe").split(" ")), "10810");
         done("created");
@@ -66,7 +71,10 @@ final class ManagedDrbdStory extends VmStory {
             sfo.awaitMirrors("b", "a", LIMIT);
             sfo.awaitDone("b", LIMIT, "undo", Lab.GROUP, "--reason", "a is back");
             goOn("a");
-            lab.must("b", "kill -9 $(pidof java); drbdsetup down " + RESOURCE + "; rm -r /etc/drbd.d/sfo-* " + lab.folder().resolve("b/data/drbd"));
+            lab.must(
+                    "b",
+                    "kill -9 $(pidof java); drbdsetup down " + RESOURCE + "; rm -r /etc/drbd.d/sfo-* "
+                            + lab.folder().resolve("b/data/drbd"));
             lab.startAgent("b");
             sfo.awaitDone("a", LIMIT, "group", "replace", Lab.GROUP, "b", "b", "--wipe", "-y");
             sfo.awaitMirrors("a", "b", LIMIT);
@@ -78,16 +86,35 @@ final class ManagedDrbdStory extends VmStory {
         }
         sfo.must("b", "share", "destroy", Lab.GROUP, "n", "-y");
         sfo.must("b", "cdp", "destroy", "tank", "-y");
+        needRemoved(lab, "/dev/ubdb", "grep drbd");
+        done("destroyed");
+        failCreation(lab, "b", "/dev/ubdb");
+        Hands.expect(lab.must("a", "drbdadm sh-resources"), "other");
+        return report;
+    }
+
+    /** The creation fails at its last step, and leaves both devices empty. */
+    static void failCreation(VmLab lab, String active, String device) throws IOException {
         for (String appliance : Lab.APPLIANCES) {
-            lab.must(appliance, """
-                    timeout 30 sh -c 'while [ -e /etc/drbd.d/sfo-demo.tank.res ]; do sleep 0.2; done'
-                    test ! -e /sys/block/drbd101
-                    test -z "$(wipefs /dev/ubdb | grep drbd)"
-                    test "$(drbdadm sh-resources)" = other
+            lab.must(appliance, "ln -sf /bin/false /usr/sbin/mkfs.ext4");
+        }
+        String create = CREATE.replace("/dev/ubdb", device) + " --wipe";
+        Hands.expect(lab.sfo(active, LIMIT, List.of(create.split(" "))).err(), "was not created");
+        needRemoved(lab, device, "cat");
+    }
+
+    /** @param filter selects the signatures that must be gone */
+    static void needRemoved(VmLab lab, String device, String filter) throws IOException {
+        for (String appliance : Lab.APPLIANCES) {
+            lab.must(
+                    appliance,
+                    "cd " + lab.folder().resolve(appliance) + "; device=" + device + "; filter='" + filter + "'\n"
+                            + """
+                    timeout 30 sh -c 'while ls data/drbd/demo | grep -q secret; do sleep 0.2; done'
+                    test -z "$(ls /etc/drbd.d | grep sfo-)$(ls /sys/block | grep 'drbd10.')"
+                    test -z "$(wipefs $device | $filter)"
                     """);
         }
-        done("destroyed");
-        return report;
     }
 
     private void needSecretHidden() throws IOException {

@@ -1,20 +1,20 @@
 package sfo.ops.volume.drbd;
 
-import sfo.ops.volume.Backing;
-import sfo.ops.api.Call;
-import sfo.ops.volume.DrbdProvider;
-import sfo.ops.exec.Exec;
+import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
-import sfo.ops.api.HostException;
-import java.io.IOException;
-import java.util.List;
-import sfo.protocol.model.ManagedDrbd;
-import sfo.ops.volume.state.MirrorRecord;
-import java.util.Optional;
 import java.nio.file.Path;
-import sfo.ops.volume.state.RecordFile;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Optional;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.Backing;
+import sfo.ops.volume.DrbdProvider;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordFile;
+import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Volume;
 
 /** Creates and removes managed DRBD resources. Call the methods that take a {@link DrbdVolume} with its monitor held. */
@@ -35,12 +35,18 @@ final class DrbdProvisioning implements DrbdProvider {
         DrbdUsage usage = DrbdUsage.read(exec, "", call);
         usage.minors().addAll(DrbdUsage.activeMinors());
         usage.ports().addAll(DrbdUsage.listeningPorts());
-        return new ManagedDrbd.Survey(files.addresses().getOrDefault(files.self(), ""), size(Path.of(device)), List.copyOf(usage.minors()), List.copyOf(usage.ports()));
+        return new ManagedDrbd.Survey(
+                files.addresses().getOrDefault(files.self(), ""),
+                size(Path.of(device)),
+                List.copyOf(usage.minors()),
+                List.copyOf(usage.ports()));
     }
 
     @Override
     public ManagedDrbd.Secret secret(String group, Volume volume) throws HostException {
-        if (recorded(new RecordFile(group, volume.name(), files.data().resolve(group))).filter(known -> id(known).equals(id(volume))).isEmpty()) {
+        if (recorded(new RecordFile(group, volume.name(), files.data().resolve(group)))
+                .filter(known -> id(known).equals(id(volume)))
+                .isEmpty()) {
             files.generateSecret(group, volume);
         }
         return files.secret(group, volume);
@@ -54,7 +60,8 @@ final class DrbdProvisioning implements DrbdProvider {
     private static long size(Path device) throws HostException {
         try {
             if (!Files.exists(device) || ((int) Files.getAttribute(device, "unix:mode") & 0xF000) != 0x6000) {
-                throw new HostException(device + " is not a block device; to list the disks, run: ls -l /dev/disk/by-id");
+                throw new HostException(
+                        device + " is not a block device; to list the disks, run: ls -l /dev/disk/by-id");
             }
             try (FileChannel channel = FileChannel.open(device, StandardOpenOption.READ)) {
                 return channel.size();
@@ -76,25 +83,31 @@ final class DrbdProvisioning implements DrbdProvider {
         Path device = backing(volume).path();
         long capacity = ManagedDrbd.capacity(size(device));
         if (capacity < volume.bytes()) {
-            throw new HostException(device + " holds " + capacity + " bytes besides DRBD's metadata; volume " + volume.name() + " needs " + volume.bytes());
+            throw new HostException(device + " holds " + capacity + " bytes besides DRBD's metadata; volume "
+                    + volume.name() + " needs " + volume.bytes());
         }
     }
 
     /** Whether this appliance has a replica of this very resource, on the same disk. */
     private boolean isIntact(DrbdVolume side, Volume volume, Call call) throws HostException {
-        Optional<Volume> recorded = recorded(side.file).filter(known -> id(known).equals(id(volume)));
-        if (recorded.isEmpty() || !backing(recorded.get()).path().equals(backing(volume).path())) {
+        Optional<Volume> recorded =
+                recorded(side.file).filter(known -> id(known).equals(id(volume)));
+        if (recorded.isEmpty()
+                || !backing(recorded.get()).path().equals(backing(volume).path())) {
             return false;
         }
         Optional<DrbdStatus> now = side.status(volume, call);
         if (now.isPresent()) {
             return !now.get().disk().equals("Diskless");
         }
-        return backing(volume).signatures(exec, call).contains("drbd") && side.disk.isSame(backing(volume).path(), volume, call);
+        return backing(volume).signatures(exec, call).contains("drbd")
+                && side.disk.isSame(backing(volume).path(), volume, call);
     }
 
     private static Optional<Volume> recorded(RecordFile file) throws HostException {
-        return file.record().map(MirrorRecord::volume).filter(volume -> volume.managedDrbd().isPresent());
+        return file.record()
+                .map(MirrorRecord::volume)
+                .filter(volume -> volume.managedDrbd().isPresent());
     }
 
     private static String id(Volume volume) {
@@ -113,7 +126,8 @@ final class DrbdProvisioning implements DrbdProvider {
         Optional<DrbdStatus> now = side.status(volume, call);
         String resource = DrbdVolume.resource(volume);
         DrbdUsage others = DrbdUsage.read(exec, ours ? resource : "", call);
-        if (others.resources().contains(resource) || (now.isPresent() && (!ours || now.get().isPrimary()))) {
+        if (others.resources().contains(resource)
+                || (now.isPresent() && (!ours || now.get().isPrimary()))) {
             throw new HostException("DRBD resource " + resource + " already exists; choose another volume name");
         }
         if (now.isEmpty()) {
@@ -126,16 +140,19 @@ final class DrbdProvisioning implements DrbdProvider {
         }
         for (String disk : others.disks()) {
             if (isSame(Path.of(disk), backing.path())) {
-                throw new HostException(backing.path() + " is configured as the disk of another DRBD resource; see: drbdadm dump");
+                throw new HostException(
+                        backing.path() + " is configured as the disk of another DRBD resource; see: drbdadm dump");
             }
         }
         for (RecordFile other : RecordFile.all(files.data().resolveSibling("mirror"))) {
             String used = other.need().volume().backing().getOrDefault(files.self(), "");
             if (!used.isEmpty() && isSame(Path.of(used), backing.path())) {
-                throw new HostException(backing.path() + " is the backing storage of volume " + other.group + "/" + other.volume);
+                throw new HostException(
+                        backing.path() + " is the backing storage of volume " + other.group + "/" + other.volume);
             }
         }
-        boolean attachedHere = now.isPresent() && isSame(Path.of(side.admin(volume, call, "sh-ll-dev")), backing.path());
+        boolean attachedHere =
+                now.isPresent() && isSame(Path.of(side.admin(volume, call, "sh-ll-dev")), backing.path());
         if (!attachedHere) {
             backing.needUnused();
         }
@@ -206,10 +223,20 @@ final class DrbdProvisioning implements DrbdProvider {
     void destroy(DrbdVolume side, Volume volume, Call call) throws HostException {
         if (recorded(side.file).filter(known -> id(known).equals(id(volume))).isPresent()) {
             // Only an attached disk is known to be this resource's.
-            boolean attached = files.owns(volume) && side.status(volume, call).filter(now -> !now.disk().equals("Diskless")).isPresent();
+            boolean attached = files.owns(volume)
+                    && side.status(volume, call)
+                            .filter(now -> !now.disk().equals("Diskless"))
+                            .isPresent();
             stop(side, volume, call);
             if (attached) {
-                side.admin(volume, call, "wipe-md", "--force");
+                exec.need(
+                        call,
+                        "wipefs",
+                        "--all",
+                        "--types",
+                        "drbd",
+                        "--",
+                        backing(side.file.need().volume()).path().toString());
             }
             removeFormer(side, volume, call);
         }
