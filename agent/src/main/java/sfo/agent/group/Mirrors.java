@@ -559,11 +559,8 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
     private void provision(MirrorMessage m, Volume volume) {
         getContext()
                 .pipeToSelf(
-                        around.runner().blocking(() -> {
-                            ReplicaRequests.carryOut(mirror(), m);
-                            return "";
-                        }),
-                        (nothing, e) -> {
+                        around.runner().blocking(() -> ReplicaRequests.carryOut(mirror(), around.self(), m)),
+                        (survey, e) -> {
                             around.peers()
                                     .tell(
                                             m.from(),
@@ -571,7 +568,8 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
                                                     around.self(),
                                                     m.group(),
                                                     volume.name(),
-                                                    e == null ? Optional.empty() : Optional.of(message(e))));
+                                                    e == null ? Optional.empty() : Optional.of(message(e)),
+                                                    e == null ? survey : Optional.empty()));
                             return new Done("create", m.group(), volume.name(), e == null ? "" : message(e));
                         });
     }

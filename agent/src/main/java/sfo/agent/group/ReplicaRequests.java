@@ -1,10 +1,12 @@
 package sfo.agent.group;
 
 import java.time.Duration;
+import java.util.Optional;
 import sfo.agent.rules.readiness.ReplicaRules;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.Mirror;
+import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.peer.MirrorMessage;
 
@@ -14,10 +16,15 @@ public final class ReplicaRequests {
 
     private ReplicaRequests() {}
 
-    /** Carries out a request on this appliance. Blocks. */
-    public static void carryOut(Mirror mirror, MirrorMessage request) throws HostException {
+    /** Carries out a request on this appliance. Blocks. Only a DRBD survey has a result. */
+    public static Optional<ManagedDrbd.Survey> carryOut(Mirror mirror, String self, MirrorMessage request)
+            throws HostException {
         Call call = Call.within(LIMIT);
         if (request instanceof MirrorMessage.CreateReplica m) {
+            if (m.secret().isPresent()) {
+                mirror.drbdProvider()
+                        .storeSecret(m.group(), m.volume(), m.secret().get());
+            }
             mirror.create(m.group(), m.volume(), call);
         } else if (request instanceof MirrorMessage.PrepareReplica m) {
             switch (m.action()) {
@@ -26,13 +33,23 @@ public final class ReplicaRequests {
                 case WIPE -> mirror.wipeBacking(m.group(), m.volume(), call);
                 case CHECK_GROWTH -> mirror.growth().check(m.group(), m.volume(), call);
                 case GROW -> mirror.growth().prepare(m.group(), m.volume(), call);
+                case SURVEY_DRBD -> {
+                    return Optional.of(
+                            mirror.drbdProvider().survey(m.volume().backing().getOrDefault(self, ""), call));
+                }
                 case DISCARD -> {
                     MirrorState state = mirror.state(m.group(), m.volume(), call);
-                    if (state.sync() == MirrorState.Sync.NEW && !ReplicaRules.isMissing(state)) {
+                    if (m.volume().managedDrbd().isPresent()) {
+                        mirror.destroy(m.group(), m.volume(), call);
+                        if (!ReplicaRules.isMissing(state)) {
+                            mirror.wipeBacking(m.group(), m.volume(), call); // the new, empty file system
+                        }
+                    } else if (state.sync() == MirrorState.Sync.NEW && !ReplicaRules.isMissing(state)) {
                         mirror.destroy(m.group(), m.volume(), call);
                     }
                 }
             }
         }
+        return Optional.empty();
     }
 }

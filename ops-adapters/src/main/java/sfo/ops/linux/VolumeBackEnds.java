@@ -12,6 +12,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.DeviceGrowth;
+import sfo.ops.volume.DrbdProvider;
 import sfo.ops.volume.ExistingVolumes;
 import sfo.ops.volume.Growth;
 import sfo.ops.volume.Mirror;
@@ -202,6 +203,11 @@ public final class VolumeBackEnds implements Mirror {
     @Override
     public void wipeBacking(String group, Volume volume, Call call) throws HostException {
         of(volume).wipeBacking(group, volume, call);
+    }
+
+    @Override
+    public DrbdProvider drbdProvider() throws HostException {
+        return drbd.drbdProvider();
     }
 
     @Override
