@@ -48,6 +48,8 @@ public final class NfsConf {
             "all_squash", "All_Squash",
             "all", "All_Squash");
 
+    private static final Pattern WORD = Pattern.compile("[A-Za-z0-9, -]{1,40}");
+    private static final Pattern VERSIONS = Pattern.compile("3|4|3, ?4");
     private static final Pattern PSEUDO = Pattern.compile("Export_Id = (\\d+);\n.*\n.*\n *Pseudo = \"(.*)\";");
 
     /**
@@ -252,7 +254,7 @@ public final class NfsConf {
         if (key.equals("Squash")) {
             return squash(share, value);
         }
-        if (key.equals("Protocols") && !value.matches("3|4|3, ?4")) {
+        if (key.equals("Protocols") && !VERSIONS.matcher(value).matches()) {
             throw new HostException(
                     "share " + share.name() + ", Protocols = '" + value + "': expected 3, 4, or both as '3, 4'");
         }
@@ -274,7 +276,7 @@ public final class NfsConf {
     }
 
     public static boolean isWord(String value) {
-        return value.matches("[A-Za-z0-9, -]{1,40}");
+        return WORD.matcher(value).matches();
     }
 
     /** The group's part of its exports' file-system ids: not zero, and stable for ever. */

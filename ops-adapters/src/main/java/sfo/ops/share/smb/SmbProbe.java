@@ -47,7 +47,9 @@ public final class SmbProbe {
         boolean reachable = !address.contains(":");
         List<Share> open =
                 shares.stream().filter(s -> reachable && s.clients().isEmpty()).toList();
-        List<Share> local = shares.stream().filter(s -> !open.contains(s)).toList();
+        List<Share> local = shares.stream()
+                .filter(s -> !reachable || !s.clients().isEmpty())
+                .toList();
         if (!open.isEmpty()) {
             said.putAll(Namespace.of(group).call(() -> session(group, address, open, lookUp, call), call));
         }

@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -42,12 +41,7 @@ final class BackingGuard {
     void needEmpty(Call call) throws HostException {
         String found = "";
         if (backing.isDevice()) {
-            String signatures = exec.need(call, "wipefs", "--noheadings", "--output", "TYPE,LABEL", "--", path());
-            found = signatures
-                    .lines()
-                    .map(line -> line.strip().replaceAll(" +", " "))
-                    .distinct()
-                    .collect(Collectors.joining(", "));
+            found = backing.signatures(exec, call);
         } else if (backing.hasData()) {
             found = "the file already exists";
         }
@@ -59,8 +53,7 @@ final class BackingGuard {
 
     void wipe(Call call) throws HostException {
         if (backing.isDevice()) {
-            // Without --force, wipefs leaves a partition table inside a partition.
-            exec.need(call, "wipefs", "--all", "--force", "--", path());
+            backing.wipeSignatures(exec, call);
         } else if (backing.hasData()) {
             try (FileChannel channel = FileChannel.open(backing.path(), StandardOpenOption.WRITE)) {
                 channel.truncate(0);
