@@ -21,47 +21,61 @@ final class StoredMoves {
 
     static Map<String, Object> samples() {
         return Map.of(
+                "group-message.beat.leaving",
+                new GroupMessage.Beat(
+                        "a",
+                        "files",
+                        "boot-1",
+                        3,
+                        Stored.CLAIM,
+                        true,
+                        false,
+                        List.of(),
+                        List.of(),
+                        "m7",
+                        Map.of(),
+                        false,
+                        false,
+                        "b"),
                 "saga-event.undo-requested.move",
-                        new SagaEvent.UndoRequested(10, "b", "root", "kernel update", Stored.AT, true),
+                new SagaEvent.UndoRequested(10, "b", "root", "kernel update", Stored.AT, true),
                 "group-message.permit.move",
-                        new GroupMessage.Permit(
-                                "a",
-                                "files",
-                                Stored.CLAIM,
-                                "n1",
-                                Stored.GROUP.withMaintenance("a", true),
-                                List.of(),
-                                15_000,
-                                Optional.of(BY)),
+                new GroupMessage.Permit(
+                        "a",
+                        "files",
+                        Stored.CLAIM,
+                        "n1",
+                        Stored.GROUP.withMaintenance("a", true),
+                        List.of(),
+                        15_000,
+                        Optional.of(BY)),
                 "group-message.not-opened.successor",
-                        new GroupMessage.NotOpened(
-                                "b", "files", Stored.CLAIM, "too late", Optional.of(new Claim(3, "c", "77aa"))),
+                new GroupMessage.NotOpened(
+                        "b", "files", Stored.CLAIM, "too late", Optional.of(new Claim(3, "c", "77aa"))),
                 "group-message.forward",
-                        new GroupMessage.Forward(
-                                "b",
-                                "files",
-                                "r1",
-                                Stored.CLAIM,
-                                "m7",
-                                new Requests.Planned("files", Requests.Planned.Kind.MOVE, "b", false),
-                                BY),
+                new GroupMessage.Forward(
+                        "b",
+                        "files",
+                        "r1",
+                        Stored.CLAIM,
+                        "m7",
+                        new Requests.Planned("files", Requests.Planned.Kind.MOVE, "b", false),
+                        BY),
                 "group-message.forward-progress",
-                        new GroupMessage.ForwardProgress(
-                                "a",
-                                "files",
-                                "r1",
-                                Optional.of(new Progress("move", "resync", "Resync b", "running", 0, "5 MiB behind"))),
+                new GroupMessage.ForwardProgress(
+                        "a",
+                        "files",
+                        "r1",
+                        Optional.of(new Progress("move", "resync", "Resync b", "running", 0, "5 MiB behind"))),
                 "group-message.forward-result",
-                        new GroupMessage.ForwardResult(
-                                "a",
-                                "files",
-                                "r1",
-                                ExitCode.DONE,
-                                "0 steps",
-                                List.of(new Reason(
-                                        "IN-MAINTENANCE", Reason.Weight.WARNS, "a is in maintenance", "wait")),
-                                Optional.of(new Views.PlanView(
-                                        new Plan("files", "a", "a", List.of()), "3f9a0c12d4e5", 900)),
-                                Optional.empty()));
+                new GroupMessage.ForwardResult(
+                        "a",
+                        "files",
+                        "r1",
+                        ExitCode.DONE,
+                        "0 steps",
+                        List.of(new Reason("IN-MAINTENANCE", Reason.Weight.WARNS, "a is in maintenance", "wait")),
+                        Optional.of(new Views.PlanView(new Plan("files", "a", "a", List.of()), "3f9a0c12d4e5", 900)),
+                        Optional.empty()));
     }
 }

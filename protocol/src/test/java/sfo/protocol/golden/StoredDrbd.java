@@ -1,0 +1,35 @@
+package sfo.protocol.golden;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import sfo.protocol.events.GroupEvent;
+import sfo.protocol.model.ManagedDrbd;
+import sfo.protocol.model.Volume;
+import sfo.protocol.peer.MirrorMessage;
+
+/** Samples of what managed DRBD volumes store and send, by the name of their golden file. */
+final class StoredDrbd {
+    private static final Volume VOLUME = Stored.GROUP
+            .volumes()
+            .get(0)
+            .on(Map.of("a", "drbd:sfo-files.tank", "b", "drbd:sfo-files.tank"))
+            .withManagedDrbd(Optional.of(new ManagedDrbd("5f0c", 100, Map.of("a", "/dev/sdb", "b", "/dev/sdc"))));
+
+    private StoredDrbd() {}
+
+    static Map<String, Object> samples() {
+        return Map.of(
+                "group-event.defined.managed-drbd",
+                new GroupEvent.Defined(1, Stored.GROUP.withVolumes(List.of(VOLUME)), Stored.AT),
+                "mirror-message.create-replica.managed-drbd",
+                new MirrorMessage.CreateReplica("a", "files", VOLUME, Optional.of(new ManagedDrbd.Secret("ab12"))),
+                "mirror-message.replica-created.managed-drbd",
+                new MirrorMessage.ReplicaCreated(
+                        "b",
+                        "files",
+                        "tank",
+                        Optional.empty(),
+                        Optional.of(new ManagedDrbd.Survey("10.78.0.12", 1L << 30, List.of(0), List.of(7789)))));
+    }
+}
