@@ -301,3 +301,28 @@ tests:
             exp_annotations:
               summary: "The appliance certificate on a expires within 30 days"
               description: "On a, run: sfo cert renew"
+
+  - name: a drill fails, and automatic failover stops
+    interval: 1m
+    input_series:
+      - series: 'sfo_drill_success{appliance="b", group="files"}'
+        values: 1 0
+      - series: 'sfo_auto_failover_stopped{appliance="b", group="files"}'
+        values: 0 1
+    alert_rule_test:
+      - {alertname: SfoDrillFailed, eval_time: 0m, exp_alerts: []}
+      - alertname: SfoDrillFailed
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: warning, appliance: b, group: files}
+            exp_annotations:
+              summary: "The last drill of group files on b failed"
+              description: "On b, run: sfo drill files"
+      - {alertname: SfoAutoFailoverStopped, eval_time: 0m, exp_alerts: []}
+      - alertname: SfoAutoFailoverStopped
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: critical, appliance: b, group: files}
+            exp_annotations:
+              summary: "Automatic failover of group files has stopped"
+              description: "On b, run: sfo status files"

@@ -134,6 +134,22 @@ groups:
           summary: "Auto-service {{ $labels.service }} of group {{ $labels.group }} failed"
           description: "On {{ $labels.appliance }}, run: sfo auto show {{ $labels.group }} {{ $labels.service }}"
 
+      - alert: SfoDrillFailed
+        expr: sfo_drill_success == 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "The last drill of group {{ $labels.group }} on {{ $labels.appliance }} failed"
+          description: "On {{ $labels.appliance }}, run: sfo drill {{ $labels.group }}"
+
+      - alert: SfoAutoFailoverStopped
+        expr: sfo_auto_failover_stopped == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "Automatic failover of group {{ $labels.group }} has stopped"
+          description: "On {{ $labels.appliance }}, run: sfo status {{ $labels.group }}"
+
       - alert: SfoOperationFailed
         expr: sfo_operation_success == 0 and time() - sfo_operation_end_timestamp_seconds < 3600
         labels:

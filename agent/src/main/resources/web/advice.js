@@ -2,6 +2,7 @@
 // a standby never claims that clients are served. No command here accepts data loss or overrides a check.
 
 import { isOperating, reasonsOf } from './model.js';
+import { replicaHolders } from './protection.js';
 import { isReplicating } from './replication.js';
 
 const OUTAGES = ['NOT-SERVED', 'RESOURCE-OFFLINE'];
@@ -21,7 +22,8 @@ export function adviceFor(group, cluster) {
       next('To see what it is waiting for', self, 'sfo status'));
   }
   if (group.servedHere) return onActive(group, cluster);
-  return group.state === 'WITNESS' ? onWitness(group, cluster) : onStandby(group, cluster);
+  if (group.state === 'WITNESS') return onBystander('witness', group, cluster);
+  return replicaHolders(group.definition).includes(self) ? onStandby(group, cluster) : onBystander('spare', group, cluster);
 }
 
 const advice = (tone, headline, detail, step) => ({ tone, headline, detail, next: step });
@@ -37,12 +39,12 @@ function duringOperation({ name, state, operation }, self) {
   return advice('busy', headline, 'Clients are interrupted until the operation ends.');
 }
 
-function onWitness({ name, active, definition }, { self, isDown }) {
+function onBystander(role, { name, active, definition }, { self, isDown }) {
   if (!isDown(active)) {
-    return advice('neutral', `Appliance ${self} is a witness of ${name}`, `Only the active appliance, ${active}, can report whether clients are served.`);
+    return advice('neutral', `Appliance ${self} is a ${role} of ${name}`, `Only the active appliance, ${active}, can report whether clients are served.`);
   }
-  const standby = definition.members.find(member => member !== active && !isDown(member));
-  return advice('critical', `Appliance ${active} is not responding`, `Clients of group ${name} may be without service. A witness cannot take over.`,
+  const standby = replicaHolders(definition).find(member => member !== active && !isDown(member));
+  return advice('critical', `Appliance ${active} is not responding`, `Clients of group ${name} may be without service. A ${role} cannot take over.`,
     standby && next('To check whether a failover is possible', standby, `sfo check ${name}`));
 }
 

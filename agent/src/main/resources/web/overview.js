@@ -7,6 +7,7 @@ import { h } from './dom.js';
 import { ago, count, words } from './format.js';
 import { icon } from './icons.js';
 import { setFilter } from './list.js';
+import { protectionCard } from './protection.js';
 import { readinessCard } from './readiness.js';
 import { byUrgency, replicationOf } from './replication.js';
 import { durationOf, outcomeOf, timeline, titleOf } from './timeline.js';
@@ -79,6 +80,7 @@ function groupSection(group, cluster) {
       h('div.stack', {},
         card('Volumes', group.volumes.length > VOLUMES_SHOWN && muted(`${VOLUMES_SHOWN} of ${group.volumes.length}`),
           volumes.length > 0 ? h('ul.rows', {}, volumes.map(({ volume }) => volumeSummary(volume, cluster.now))) : empty('No volumes')),
+        protectionCard(group, cluster),
         card('Failover addresses', muted(`Home: ${group.home}`), h('ul.rows', {}, group.definition.interfaces.map(failoverInterface))))),
     group.latest && !group.operation && operationCard(group, cluster));
 }

@@ -118,7 +118,7 @@ final class GroupCommands extends CommandGroup {
     @Command(
             name = "set",
             description = {
-                "Change a group's address, gateway, routes, NICs, MAC address, lease, witnesses or kernel servers, or"
+                "Change a group's address, gateway, routes, NICs, MAC address, lease, witnesses, standby, automatic failover, drills or kernel servers, or"
                         + " remove a volume pattern.",
                 "A change of address, gateway, routes or the active appliance's NIC closes the failover interface"
                         + " briefly, and is rolled back if it fails. Clients of a removed address must reconnect.",
@@ -134,6 +134,9 @@ final class GroupCommands extends CommandGroup {
                 "  sfo group set g1 --slot fo1 --no-gateway",
                 "  sfo group set g1 --lease 10 --witness w",
                 "  sfo group set g1 --lease off --no-witness w",
+                "  sfo group set g1 --replica c",
+                "  sfo group set g1 --auto-failover on",
+                "  sfo group set g1 --drill @weekly",
                 "  sfo group set g1 -m 02:77:00:00:01:00",
                 "  sfo group set g1 -m auto",
                 "  sfo group set g1 -m none --slot fo1",
@@ -164,6 +167,9 @@ final class GroupCommands extends CommandGroup {
 
         @picocli.CommandLine.Mixin
         InterfaceForm network = new InterfaceForm();
+
+        @picocli.CommandLine.Mixin
+        ProtectionForm protection = new ProtectionForm();
 
         @Option(
                 names = "--lease",
@@ -210,9 +216,10 @@ final class GroupCommands extends CommandGroup {
         @Override
         Answer run() {
             GroupDefinition group = known(group(name));
-            long alone = Stream.of(pattern, kernel, noKernel)
-                    .filter(Objects::nonNull)
-                    .count();
+            long alone = protection.changes()
+                    + Stream.of(pattern, kernel, noKernel)
+                            .filter(Objects::nonNull)
+                            .count();
             if (network.isGiven()) {
                 if (alone > 0 || mac != null || lease != null || !more.isEmpty() || !fewer.isEmpty()) {
                     throw new Session.Usage(
@@ -225,7 +232,10 @@ final class GroupCommands extends CommandGroup {
             }
             if (alone > 0 && (alone > 1 || mac != null || lease != null || !more.isEmpty() || !fewer.isEmpty())) {
                 throw new Session.Usage(
-                        "--no-pattern, --kernel and --no-kernel cannot be combined with other changes; make one change at a time");
+                        "--replica, --auto-failover, --drill, --no-pattern, --kernel and --no-kernel cannot be combined with other changes; make one change at a time");
+            }
+            if (protection.changes() > 0) {
+                return protection.submit(this, group);
             }
             String server = kernel == null ? noKernel : kernel;
             if (server != null) {
@@ -299,7 +309,7 @@ final class GroupCommands extends CommandGroup {
             if (mac == null && !session().console.canAsk()) {
                 throw new Session.Usage(
                         "nothing to change: expected -m MAC, --address, --gateway, --route, --nic, --lease, --witness,"
-                                + " --no-witness, --kernel, --no-kernel or --no-pattern");
+                                + " --no-witness, --replica, --auto-failover, --drill, --kernel, --no-kernel or --no-pattern");
             }
             String given = mac == null || mac.isEmpty() ? askedMac(chosen) : mac;
             MacChoice choice = GroupDraft.mac(given, group.name(), chosen.slot(), group.members());

@@ -239,6 +239,7 @@ final class Assessor {
         around.host()
                 .taken(served(ask, group), Call.within(LOOK))
                 .forEach(it -> taken.add(ReadinessRules.taken(it.what(), it.mend())));
+        taken.addAll(around.host().probeUnits(served(ask, group), Call.within(LOOK)));
         for (Volume volume : group.volumes()) {
             taken.addAll(around.host().mirror().findings(group.name(), volume, Call.within(LOOK)));
         }

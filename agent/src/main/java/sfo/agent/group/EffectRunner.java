@@ -100,6 +100,8 @@ final class EffectRunner {
             mirrors.tell(new Mirrors.PeerStates(me.group(), a.peer(), a.states()));
         } else if (act instanceof MemberEffect.KeepMirror a) {
             mirrors.tell(new Mirrors.Wanted(me.group(), a.volume(), a.wanted(), operators.error(a.wish())));
+        } else if (act instanceof MemberEffect.DropMirror a) {
+            mirrors.tell(new Mirrors.Drop(me.group(), a.volume(), a.link()));
         } else if (act instanceof MemberEffect.SayHello) {
             around.peers().sayHello();
         } else if (act instanceof MemberEffect.LookWhoIsConnected) {

@@ -30,6 +30,7 @@ import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.group.GroupViews;
+import sfo.agent.rules.member.AutoFailoverFlow;
 import sfo.agent.rules.member.Decision;
 import sfo.agent.rules.member.Input;
 import sfo.agent.rules.member.Member;
@@ -240,6 +241,8 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
                 } else if (act instanceof MemberEffect.ExpectWord a) {
                     Command none = new In(new Input.NoWord(a.appliance()));
                     timers.startSingleTimer("word of " + a.appliance(), none, Duration.ofMillis(a.millis()));
+                } else if (act instanceof MemberEffect.WakeIn a) {
+                    timers.startSingleTimer(new In(new Input.Wake()), Duration.ofMillis(a.millis()));
                 } else {
                     acts.carryOut(act);
                 }
@@ -282,7 +285,8 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
                 shown.flatMap(sagas::last),
                 MemberRules.waitsFor(me, state, memory, System.nanoTime()),
                 memory.beats().values().stream()
-                        .collect(Collectors.toMap(GroupMessage.Beat::from, GroupMessage.Beat::mirrors)));
+                        .collect(Collectors.toMap(GroupMessage.Beat::from, GroupMessage.Beat::mirrors)),
+                AutoFailoverFlow.notes(me, state, memory));
     }
 
     private Standing standing(GroupState state) {

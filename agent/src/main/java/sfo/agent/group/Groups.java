@@ -107,6 +107,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     private final ActorRef<Mirrors.Command> mirrors;
     private final ActorRef<Services.Command> services;
     private final ActorRef<UserKeeper.Command> users;
+    private final ActorRef<DrillTimer.Command> drills;
     private final Map<String, ActorRef<GroupMember.Command>> members = new HashMap<>();
     private final Map<String, CompletableFuture<MirrorMessage.ReplicaCreated>> replicas = new HashMap<>();
     private final Map<String, CompletableFuture<SurveyView>> surveys = new HashMap<>();
@@ -140,6 +141,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                                         this::peersSums),
                                 Clock.systemUTC()),
                         "services");
+        this.drills = context.spawn(DrillTimer.create(around), "drills");
         this.users = around.host()
                 .userAccounts()
                 .map(unix -> context.spawn(UserKeeper.create(around, unix), "users"))
@@ -234,6 +236,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
 
     private void updateHost(Known known, Changed changed) {
         states.put(changed.group(), changed.state());
+        drills.tell(new DrillTimer.Changed(changed.group(), changed.state(), member(changed.group())));
         GatedAddresses.of(around.self(), known.groups(), states)
                 .map(all -> all.stream().map(Cidr::address).collect(Collectors.toSet()))
                 .ifPresent(around.host()::gate);

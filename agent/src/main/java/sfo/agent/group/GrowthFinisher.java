@@ -187,9 +187,7 @@ final class GrowthFinisher extends AbstractBehavior<GrowthFinisher.Command> {
         }
 
         private Optional<Target> ask(Optional<String> link) throws HostException {
-            String peer = standing.group().members().stream()
-                    .filter(member ->
-                            !member.equals(around.self()) && volume.backing().containsKey(member))
+            String peer = standing.group().peersOf(around.self(), volume).stream()
                     .findFirst()
                     .orElseThrow(() -> new HostException("no other member has a replica"));
             String id = UUID.randomUUID().toString();

@@ -19,7 +19,9 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import sfo.agent.rules.drill.DrillRules;
 import sfo.agent.rules.readiness.AccountRules;
+import sfo.agent.rules.readiness.FenceRules;
 import sfo.agent.rules.readiness.HostRules;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -47,6 +49,13 @@ final class HostFindings {
                         () -> around.host().probeNetwork(group, call),
                         () -> volumes(group, call),
                         () -> users(group, call),
+                        () -> around.host().probeUnits(group, call),
+                        () -> FenceRules.forAutoFailover(
+                                group, around.self(), around.settings().fenceable()),
+                        () -> served || !group.replicaHolders().contains(around.self())
+                                ? List.of()
+                                : DrillRules.findings(
+                                        group, around.host().drills().flatMap(drills -> drills.last(group.name()))),
                         () -> around.host().probeShares(group, served, call),
                         () -> served ? around.host().unusable(group, call) : List.of())
                 .map(probe -> around.runner()

@@ -74,6 +74,9 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
     /** Ends a volume's mirror, or begins it, after {@link Standing} said so. */
     record Wanted(String group, Volume volume, boolean wanted, CompletableFuture<String> reply) implements Command {}
 
+    /** Ends the mirror to a former standby. */
+    record Drop(String group, Volume volume, String link) implements Command {}
+
     private record Changed(String group) implements Command {}
 
     private record Read(String group, List<MirrorState> states) implements Command {}
@@ -130,6 +133,7 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
                 .onMessage(PeerSays.class, this::peerSays)
                 .onMessage(AcceptLoss.class, this::acceptLoss)
                 .onMessage(Wanted.class, this::wanted)
+                .onMessage(Drop.class, this::drop)
                 .onMessage(Changed.class, c -> read(c.group()))
                 .onMessage(Read.class, this::onRead)
                 .onMessage(Opened.class, this::opened)
@@ -152,9 +156,11 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
         }
         if (c.holds()) {
             String group = c.group().name();
+            boolean holds = c.group().autoFailover().isPresent();
             c.group()
                     .volumes()
-                    .forEach(volume -> work("serves", group, volume.name(), () -> {
+                    .forEach(volume -> work(holds ? "serves and holds" : "serves", group, volume.name(), () -> {
+                        mirror().holdAfterLinkLoss(group, volume, holds);
                         mirror().serves(group, volume, call());
                         return "";
                     }));
@@ -187,6 +193,19 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
                     self.tell(new Changed(c.group()));
                     c.reply().complete(e == null ? "" : message(e));
                 });
+        return this;
+    }
+
+    private Behavior<Command> drop(Drop c) {
+        work("drop", c.group(), c.volume().name(), () -> {
+            MirrorState state = mirror().state(c.group(), c.volume(), call());
+            if (state.link().equals(c.link()) && state.sync() == Sync.BLOCKED) {
+                mirror().distrust(c.group(), c.volume(), call());
+            } else if (state.link().equals(c.link()) && state.sync() != Sync.SOLO) {
+                mirror().disconnect(c.group(), c.volume(), call());
+            }
+            return "";
+        });
         return this;
     }
 
@@ -356,8 +375,8 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
     }
 
     private void tellOther(Standing standing, Volume volume, MirrorMessage message) {
-        standing.group().members().stream()
-                .filter(m -> !m.equals(around.self()) && volume.backing().containsKey(m))
+        standing.group()
+                .peersOf(around.self(), volume)
                 .forEach(m -> around.peers().tell(m, message));
     }
 
@@ -479,7 +498,10 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
         Optional<Volume> volume = standing.group().volume(m.target().volume());
         boolean alone = states.getOrDefault(m.group(), List.of()).stream()
                 .anyMatch(s -> s.volume().equals(m.target().volume()) && s.sync() == Sync.SOLO);
-        if (volume.isPresent() && alone && standing.claim().equals(m.claim())) {
+        boolean wanted = volume.filter(
+                        v -> standing.group().peersOf(around.self(), v).contains(m.from()))
+                .isPresent();
+        if (wanted && alone && standing.claim().equals(m.claim())) {
             work("connect", m.group(), volume.get().name(), () -> {
                 mirror().connect(
                                 m.group(),

@@ -68,8 +68,7 @@ final class ReplicaComparer {
 
     /** @throws HostException if they differ, or it can't be known */
     String compare(GroupDefinition group, Volume volume, GoOn goOn) throws HostException {
-        String other = group.members().stream()
-                .filter(member -> !member.equals(self) && volume.backing().containsKey(member))
+        String other = group.peersOf(self, volume).stream()
                 .findFirst()
                 .orElseThrow(() -> new HostException("volume " + volume.name() + " has no replica on another member"));
         String link = state(group.name(), volume).link();

@@ -35,4 +35,7 @@ public interface GroupOperations {
 
     /** What matches it is looked for no more. */
     CompletionStage<Answer> forgetPattern(String group, String pattern, Requests.Operator by);
+
+    /** Turning it on also ends a stop after a failed attempt or repeated failovers. */
+    CompletionStage<Answer> setAutoFailover(String group, boolean on, Requests.Operator by);
 }

@@ -4,6 +4,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
+import sfo.protocol.control.Requests;
 import sfo.protocol.control.Requests.Operator;
 
 /** Planned changes of where groups are served. Any member accepts them. */
@@ -17,4 +18,12 @@ public interface MoveOperations {
     /** Starts or ends an appliance's maintenance in all of its groups. Starting it moves the groups away. */
     CompletionStage<Answer> maintenance(
             String appliance, boolean on, boolean dryRun, Operator by, Consumer<Progress> progress);
+
+    /**
+     * Makes {@code to} the standby. Ends when its resync has finished, or has run long enough for an estimate.
+     *
+     * @param acceptLoss whether writes that only {@code to} has may be discarded
+     */
+    CompletionStage<Answer> moveReplicas(
+            String group, String to, boolean acceptLoss, Requests.Operator by, Consumer<Progress> progress);
 }

@@ -35,6 +35,10 @@ public interface Operations {
 
     ServiceOperations services();
 
+    UnitOperations units();
+
+    DrillOperations drills();
+
     BackupOperations backups();
 
     MonitoringOperations monitoring();

@@ -10,7 +10,11 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import sfo.agent.rules.alert.Observation;
 import sfo.agent.rules.definition.SkipRules;
+import sfo.agent.rules.definition.UnitRules;
+import sfo.agent.rules.member.AutoFailoverFlow;
+import sfo.protocol.control.Drill;
 import sfo.protocol.control.Views;
+import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.ResyncProgress;
@@ -20,7 +24,7 @@ import sfo.protocol.model.Volume;
 /** Renders an observation in the Prometheus text format. An unknown value has no series; it is never reported as 0. */
 final class Metrics {
     private static final List<String> MEMBER_STATES = List.of("up", "joining", "unreachable", "down", "absent");
-    private static final List<String> ROLES = List.of("active", "standby", "witness");
+    private static final List<String> ROLES = List.of("active", "standby", "spare", "witness");
     private static final Set<String> OUTAGES = Set.of("NOT-SERVED", SkipRules.OFFLINE);
     private static final Set<Sync> BEHIND = Set.of(Sync.SOLO, Sync.SYNCING);
 
@@ -78,11 +82,34 @@ final class Metrics {
         samples.flag(Metric.OPERATION_IN_PROGRESS, group.operation().isPresent(), name);
         Optional.ofNullable(seen.readiness().get(name)).ifPresent(check -> readiness(group, check));
         group.backups().forEach(this::backup);
-        if (group.state() != Views.GroupState.WITNESS) {
+        protection(group);
+        if (group.state() != Views.GroupState.WITNESS && !role(group).equals("spare")) {
             for (MirrorState mirror : group.mirrors()) {
                 group.definition().volume(mirror.volume()).ifPresent(volume -> replica(name, volume, mirror));
             }
         }
+    }
+
+    private void protection(Views.GroupView group) {
+        GroupDefinition definition = group.definition();
+        String name = definition.name();
+        samples.flag(Metric.AUTO_FAILOVER_ENABLED, definition.autoFailover().isPresent(), name);
+        samples.flag(
+                Metric.AUTO_FAILOVER_STOPPED,
+                group.reasons().stream().anyMatch(reason -> reason.code().equals(AutoFailoverFlow.STOPPED)),
+                name);
+        definition
+                .members()
+                .forEach(member -> samples.flag(Metric.REPLICA_HOLDER, !definition.isSpare(member), name, member));
+        group.drill().ifPresent(drill -> {
+            samples.flag(Metric.DRILL_SUCCESS, drill.outcome() == Drill.Outcome.PASSED, name);
+            samples.time(Metric.DRILL_TIMESTAMP_SECONDS, drill.started(), name);
+            samples.set(Metric.DRILL_DURATION_SECONDS, drill.millis() / 1000.0, name);
+        });
+        definition
+                .units()
+                .forEach(unit -> UnitRules.isRunning(group, unit)
+                        .ifPresent(running -> samples.flag(Metric.UNIT_RUNNING, running, name, unit)));
     }
 
     private String role(Views.GroupView group) {
@@ -90,7 +117,9 @@ final class Metrics {
         if (!group.definition().members().contains(self)) {
             return "witness";
         }
-        return group.claim().appliance().equals(self) ? "active" : "standby";
+        return group.claim().appliance().equals(self)
+                ? "active"
+                : group.definition().isSpare(self) ? "spare" : "standby";
     }
 
     private static boolean isServing(Views.GroupView group) {

@@ -797,6 +797,10 @@ class CommandRunnerTest {
             Map.entry("cdp enable", "tank"),
             Map.entry("cdp disable", "tank"),
             Map.entry("cdp resync", "tank"),
+            Map.entry("drill", "g1"),
+            Map.entry("service add", "g1 web"),
+            Map.entry("service list", ""),
+            Map.entry("service remove", "g1 db"),
             Map.entry("alert list", ""),
             Map.entry("alert test", ""),
             Map.entry("cdp grow", "tank --size +1G"),
@@ -837,6 +841,7 @@ class CommandRunnerTest {
             "plugin install",
             "plugin remove",
             "auto destroy",
+            "service remove",
             "cdp disable",
             "cdp resync",
             "cdp grow",
@@ -851,6 +856,7 @@ class CommandRunnerTest {
             "domain",
             "target",
             "auto",
+            "service",
             "cdp",
             "backup",
             "checkpoint",
@@ -859,6 +865,10 @@ class CommandRunnerTest {
             "switch",
             "cert",
             "token");
+
+    private void addUnit() {
+        agent.groups.set(0, FakeOperations.view(FakeOperations.G1.withUnits(List.of("db.service")), "a"));
+    }
 
     static Stream<String> everyVerbThatEnds() {
         // watch has no end; support-bundle and user passwd need files and have their own tests; the others need no
@@ -881,6 +891,7 @@ class CommandRunnerTest {
     @MethodSource("everyVerbThatEnds")
     void everyVerbAnswersInJsonOnOneLineAndAsksNothingWithYes(String verb) throws Exception {
         assertThat(REQUESTS).as("words that make a request of a new verb").containsKey(verb);
+        addUnit();
         FakeConsole person = FakeConsole.person();
         assertThat(person.types(agent, (verb + " " + REQUESTS.get(verb)).strip() + " -y --json"))
                 .as(person.out.toString() + person.err)
@@ -896,6 +907,7 @@ class CommandRunnerTest {
     @ParameterizedTest(name = "sfo {0}, and no")
     @MethodSource("everyVerbThatEnds")
     void whatIsConfirmedIsNotDoneWhenAPersonSaysNo(String verb) {
+        addUnit();
         FakeConsole person = FakeConsole.person("no");
         int exit = person.types(agent, (verb + " " + REQUESTS.get(verb)).strip());
         if (CONFIRMED.contains(verb)) {

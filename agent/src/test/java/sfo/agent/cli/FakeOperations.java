@@ -19,6 +19,7 @@ import sfo.agent.operations.AlertOperations;
 import sfo.agent.operations.ApplianceOperations;
 import sfo.agent.operations.BackupOperations;
 import sfo.agent.operations.CertificateOperations;
+import sfo.agent.operations.DrillOperations;
 import sfo.agent.operations.FailoverOperations;
 import sfo.agent.operations.GroupOperations;
 import sfo.agent.operations.GrowthOperations;
@@ -31,6 +32,7 @@ import sfo.agent.operations.ServiceOperations;
 import sfo.agent.operations.ShareOperations;
 import sfo.agent.operations.TargetOperations;
 import sfo.agent.operations.TokenOperations;
+import sfo.agent.operations.UnitOperations;
 import sfo.agent.operations.UserOperations;
 import sfo.agent.operations.UserOperations.Password;
 import sfo.agent.operations.UserOperations.UserView;
@@ -45,6 +47,7 @@ import sfo.protocol.control.Views;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.DrillSchedule;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.GroupUser;
@@ -73,6 +76,8 @@ public final class FakeOperations
                 UserOperations,
                 TargetOperations,
                 ServiceOperations,
+                UnitOperations,
+                DrillOperations,
                 BackupOperations {
     public static final Instant NOW = Instant.parse("2026-11-22T12:00:00Z");
     public static final GroupDefinition G1 = group("g1");
@@ -603,5 +608,46 @@ public final class FakeOperations
     @Override
     public BackupOperations backups() {
         return this;
+    }
+
+    @Override
+    public UnitOperations units() {
+        return this;
+    }
+
+    @Override
+    public DrillOperations drills() {
+        return this;
+    }
+
+    @Override
+    public CompletionStage<Answer> addUnit(String g, String unit, Requests.Operator by) {
+        return act("add unit " + g + "/" + unit, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> removeUnit(String g, String unit, Requests.Operator by) {
+        return act("remove unit " + g + "/" + unit, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> drill(String g, Consumer<Progress> listener) {
+        return note("drill " + g, outcome);
+    }
+
+    @Override
+    public CompletionStage<Answer> scheduleDrills(String g, Optional<DrillSchedule> schedule, Requests.Operator by) {
+        return act("drills " + g + " " + schedule.map(DrillSchedule::schedule).orElse("off"), by);
+    }
+
+    @Override
+    public CompletionStage<Answer> setAutoFailover(String g, boolean on, Requests.Operator by) {
+        return act("auto-failover " + g + " " + on, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> moveReplicas(
+            String g, String to, boolean acceptLoss, Requests.Operator by, Consumer<Progress> listener) {
+        return act("replicas " + g + " " + to + " " + acceptLoss, by, listener);
     }
 }

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 import sfo.agent.boot.Main;
 import sfo.agent.demo.Demo;
+import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Volume;
 
 /** Checks the README, the manual and the systemd unit against the product. */
@@ -155,7 +156,7 @@ class ManualTest {
         }
     }
 
-    /** An example must succeed in one of these states: a pair, no volume, no group, a witness, a ZFS pool. */
+    /** An example must succeed in one of these states: a pair, no volume, no group, a witness, a ZFS pool, a spare and a unit. */
     private static Stream<FakeOperations> situations() {
         FakeOperations noVolume = new FakeOperations();
         noVolume.groups.set(
@@ -169,7 +170,23 @@ class ManualTest {
         Volume pool = new Volume(
                 "pool", 1L << 40, Volume.FileSystem.ZFS, tank.mode(), tank.onLinkLoss(), tank.port() + 1, Map.of());
         withPool.groups.set(0, FakeOperations.view(FakeOperations.G1.withVolumes(List.of(tank, pool)), "a"));
-        return Stream.of(new FakeOperations(), noVolume, noGroup, withWitness, withPool);
+        FakeOperations withSpare = new FakeOperations();
+        GroupDefinition g1 = FakeOperations.G1;
+        withSpare.appliances = List.of("b", "a", "c");
+        withSpare.groups.set(
+                0,
+                FakeOperations.view(
+                        new GroupDefinition(
+                                        "g1",
+                                        3,
+                                        "a",
+                                        List.of("a", "b", "c"),
+                                        g1.interfaces(),
+                                        g1.volumes(),
+                                        g1.shares())
+                                .withUnits(List.of("postgresql@15-main.service")),
+                        "a"));
+        return Stream.of(new FakeOperations(), noVolume, noGroup, withWitness, withPool, withSpare);
     }
 
     private static String outcome(FakeOperations agent, String... argv) {

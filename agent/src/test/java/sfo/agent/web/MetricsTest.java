@@ -16,6 +16,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import sfo.agent.cli.FakeOperations;
 import sfo.agent.rules.alert.Observation;
+import sfo.protocol.control.Drill;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.AutoService.Retention;
@@ -98,7 +99,7 @@ class MetricsTest {
     private static String renderOn(
             String self, MirrorState mirror, List<Reason> reasons, Views.SagaView... operations) {
         Views.GroupView group = new Views.GroupView(
-                G1,
+                G1.withUnits(List.of("db.service")),
                 Views.GroupState.DEGRADED,
                 CLAIM,
                 self.equals("a"),
@@ -106,7 +107,9 @@ class MetricsTest {
                 List.of(mirror),
                 List.of(FakeOperations.backup(17)),
                 reasons,
-                Optional.empty());
+                Optional.empty(),
+                Optional.of(new Drill(
+                        "g1", self, Drill.Outcome.FAILED, Instant.ofEpochSecond(900), 2500, List.of(), List.of())));
         List<Views.MemberView> members = List.of(
                 new Views.MemberView("a", "", "up", true, true, Optional.empty()),
                 new Views.MemberView("b", "", "up", false, false, Optional.empty()));
@@ -155,6 +158,12 @@ class MetricsTest {
                         "sfo_group_role{group=g1,role=active} 1.0",
                         "sfo_group_role{group=g1,role=standby} 0.0",
                         "sfo_group_serving{group=g1} 1.0",
+                        "sfo_auto_failover_enabled{group=g1} 0.0",
+                        "sfo_drill_success{group=g1} 0.0",
+                        "sfo_drill_timestamp_seconds{group=g1} 900.0",
+                        "sfo_drill_duration_seconds{group=g1} 2.5",
+                        "sfo_unit_running{group=g1,unit=db.service} 1.0",
+                        "sfo_replica_holder{group=g1,member=b} 1.0",
                         "sfo_failover_reasons{code=MIRROR-UNFIT,group=g1,weight=blocks} 2.0",
                         "sfo_replica_lag_bytes{group=g1,volume=tank} 700.0",
                         "sfo_replica_lag_seconds{group=g1,volume=tank} 720.0",
@@ -231,6 +240,7 @@ class MetricsTest {
     }
 
     private static List<String> realNames() {
-        return matches("^# TYPE (\\w+)", renderOn("b", RESYNCING, List.of(), FAILOVER));
+        String both = renderOn("a", RESYNCING, List.of()) + renderOn("b", RESYNCING, List.of(), FAILOVER);
+        return matches("^# TYPE (\\w+)", both).stream().distinct().toList();
     }
 }

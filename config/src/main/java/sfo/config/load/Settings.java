@@ -20,6 +20,7 @@ import java.util.Optional;
  * @param snapshotEvery how often a volume that is replicated by snapshots is sent what changed
  * @param kernelNbd whether mirrored volumes are devices of the kernel's NBD client, where it has one, and not files by FUSE
  * @param joining how further appliances join
+ * @param allowedUnits the systemd units that a group may start on this appliance
  */
 public record Settings(
         String appliance,
@@ -38,7 +39,8 @@ public record Settings(
         Duration snapshotEvery,
         boolean kernelNbd,
         Joining joining,
-        Monitoring monitoring) {
+        Monitoring monitoring,
+        List<String> allowedUnits) {
     /** Where nothing else is said. */
     public static final Duration SNAPSHOT_EVERY = Duration.ofSeconds(30);
 
@@ -76,7 +78,8 @@ public record Settings(
                 snapshotEvery,
                 kernelNbd,
                 new Joining(Optional.empty(), Optional.empty(), Joining.PORT),
-                Monitoring.OFF);
+                Monitoring.OFF,
+                List.of());
     }
 
     /** Of an agent that can serve. */
@@ -129,7 +132,8 @@ public record Settings(
                 snapshotEvery,
                 kernelNbd,
                 joining,
-                monitoring);
+                monitoring,
+                allowedUnits);
     }
 
     /**
@@ -176,6 +180,14 @@ public record Settings(
      * @param limit of one call of the agent
      */
     public record Fence(String agent, Map<String, String> options, Optional<Path> secrets, Duration limit) {}
+
+    /** The appliances for which this one has a fence device. */
+    public List<String> fenceable() {
+        return peers.stream()
+                .filter(peer -> peer.fence().isPresent())
+                .map(Peer::appliance)
+                .toList();
+    }
 
     /** The peers that can serve. */
     public List<Peer> servers() {

@@ -23,6 +23,8 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import sfo.config.load.SettingsErrors.Problem;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Names;
 
 /** Reads a settings file (HOCON; see {@code sfo-example.conf} beside this class's resources). */
 public final class SettingsFile {
@@ -129,6 +131,7 @@ public final class SettingsFile {
                     "witnesses",
                     "addresses of other hosts; this appliance's own address responds even when its link is down");
         }
+        List<String> allowedUnits = allowedUnits(sfo);
         Section adapters = sfo.section("adapters");
         Settings.Adapters chosen = new Settings.Adapters(adapters.optionalPath("embedded"));
         adapters.unknownKeys();
@@ -163,7 +166,20 @@ public final class SettingsFile {
                 snapshotEvery,
                 kernelNbd,
                 joining,
-                monitoring);
+                monitoring,
+                allowedUnits);
+    }
+
+    private static List<String> allowedUnits(Section sfo) {
+        List<String> units = new ArrayList<>();
+        for (String text : sfo.texts("allowed-units", Pattern.compile(".+"), "a list of systemd services")) {
+            try {
+                units.add(Names.unit(text));
+            } catch (Invalid e) {
+                sfo.problem("allowed-units", "systemd services such as postgresql@15-main.service", text);
+            }
+        }
+        return List.copyOf(units);
     }
 
     private static Settings.Joining joining(Section section, Settings.Endpoint endpoint) {

@@ -34,6 +34,11 @@ public enum SettingsKey {
             "witness",
             "`false`",
             "Makes this agent a [voting witness](fencing.md#witness) that serves nothing"),
+    ALLOWED_UNITS(
+            Area.APPLIANCE,
+            "allowed-units",
+            "Empty",
+            "The [systemd services](services.md) that a group may start on this appliance"),
     ADAPTERS_EMBEDDED(
             Area.APPLIANCE,
             "adapters.embedded",

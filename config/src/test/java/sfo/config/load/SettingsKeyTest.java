@@ -76,6 +76,7 @@ class SettingsKeyTest {
         Settings.Fence fence = peer.fence().orElseThrow();
         return switch (key) {
             case SOCKET -> "`" + loaded.run().relativize(loaded.socket()) + "` in `run`";
+            case ALLOWED_UNITS -> loaded.allowedUnits().isEmpty() ? "Empty" : "";
             case WITNESSES -> loaded.witnesses().isEmpty() ? "Empty" : "";
             case ADAPTERS_EMBEDDED -> loaded.adapters().embedded().isEmpty() ? "Unset" : "";
             case JOIN_PEERS_FILE -> loaded.joining().peersFile().isEmpty() ? "Unset" : "";

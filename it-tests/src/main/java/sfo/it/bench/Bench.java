@@ -107,6 +107,18 @@ public final class Bench implements Callable<Integer> {
             description = "instead, and always in namespaces: the memory that HTTP costs, and the delay of an alert")
     private boolean monitoring;
 
+    @Option(
+            names = "--automatic",
+            description =
+                    "instead, and always in namespaces: power cut to first I/O with automatic failover, beside keepalived and Pacemaker with 100 resources; needs fence_dummy")
+    private boolean automatic;
+
+    @Option(
+            names = "--load",
+            paramLabel = "MINUTES",
+            description = "instead, once, in namespaces: counts false automatic failovers under full CPU and disk load")
+    private int load;
+
     private final Map<String, Figure> figures = new LinkedHashMap<>();
 
     private Bench() {}
@@ -140,6 +152,14 @@ public final class Bench implements Callable<Integer> {
             for (Map.Entry<String, Integer> volume : scale.entrySet()) {
                 Scale.measure(volume.getKey(), volume.getValue()).forEach(figure -> figures.put(figure.name(), figure));
             }
+        } else if (automatic) {
+            automatic();
+        } else if (load > 0) {
+            add(
+                    "automatic failovers in " + load + " minutes of load",
+                    "",
+                    (double) Unattended.falseFailovers(Duration.ofMinutes(load)),
+                    0);
         } else if (monitoring) {
             monitoring();
         } else if (moves) {
@@ -159,12 +179,12 @@ public final class Bench implements Callable<Integer> {
                 shares(count);
             }
             if (PEERS.containsKey(count)) {
-                beside(PEERS.get(count), count);
+                beside(PEERS.get(count), count, List.of(count + OUTAGE));
             }
         }
         System.out.printf(
                 "%-52s %9s %-4s %8s %6s%n",
-                journal || !scale.isEmpty() ? "one run" : "median of " + runs,
+                journal || load > 0 || !scale.isEmpty() ? "one run" : "median of " + runs,
                 "",
                 "",
                 disks ? "plain" : "limit",
@@ -190,7 +210,7 @@ public final class Bench implements Callable<Integer> {
     }
 
     /** The peer's outage is the limit of ours. */
-    private void beside(Peer peer, int count) throws IOException, InterruptedException {
+    private void beside(Peer peer, int count, List<String> ours) throws IOException, InterruptedException {
         if (!peer.lacks().isEmpty()) {
             System.err.println("not beside " + peer.word() + ": this machine lacks " + peer.lacks());
             return;
@@ -200,7 +220,18 @@ public final class Bench implements Callable<Integer> {
             System.err.println(peer.word() + ", " + run + " of " + runs);
             add(theirs, "ms", peer.outage(count), 0);
         }
-        compare(count + OUTAGE, theirs);
+        ours.forEach(name -> compare(name, theirs));
+    }
+
+    private void automatic() throws IOException, InterruptedException {
+        List<String> ours = List.of("power cut to first I/O, fence device", "power cut to first I/O, lease of 4 s");
+        for (int run = 1; run <= runs; run++) {
+            System.err.println("automatic failover, " + run + " of " + runs);
+            add(ours.get(0), "ms", Unattended.failover(true), 0);
+            add(ours.get(1), "ms", Unattended.failover(false), 0);
+        }
+        beside(Peer.KEEPALIVED, 1, List.of());
+        beside(Peer.PACEMAKER, 100, ours);
     }
 
     /** The longer a client waits, the more seldom it tries by itself: each run's operator is later. */

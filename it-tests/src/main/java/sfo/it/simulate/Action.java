@@ -71,7 +71,11 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         /** on the active appliance: another address or NIC; {@code number} says which */
         CHANGE_INTERFACE,
         /** on the active appliance: every volume gets a larger size */
-        GROW
+        GROW,
+        /** the member {@code other} becomes the standby */
+        REPLICA,
+        /** on the active appliance: turns automatic failover on again */
+        AUTO_ON
     }
 
     private static final Set<Kind> TYPED = Set.of(
@@ -89,7 +93,8 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
             Kind.MAINTENANCE_ON,
             Kind.MAINTENANCE_OFF,
             Kind.CHANGE_INTERFACE,
-            Kind.GROW);
+            Kind.GROW,
+            Kind.REPLICA);
 
     /** How often each kind is drawn; what follows it soon, most of the time, makes stories of it. */
     private static final List<Kind> LOTS = lots();
@@ -366,6 +371,89 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         return List.copyOf(all);
     }
 
+    /** The same after a chain of failovers, and with changes of the standby. The active appliance dies during half of them. */
+    static List<Action> withSpares(Random random, List<Action> story, int members) {
+        List<Action> all = new ArrayList<>(after(List.of(), story));
+        long end = all.get(all.size() - 1).at();
+        for (long at = 1_000; at < end; at += random.nextInt(random.nextBoolean() ? 3_000 : 30_000)) {
+            int to = random.nextInt(members);
+            all.add(new Action(at, Kind.REPLICA, random.nextInt(members), to, 0));
+            int victim = at < 45_000 && random.nextBoolean() ? 0 : random.nextInt(members);
+            int other = (victim + 1 + random.nextInt(members - 1)) % members;
+            if (random.nextInt(4) == 0) {
+                all.add(new Action(Math.max(0, at - random.nextInt(2_000)), Kind.CUT, victim, other, Network.LAN));
+                all.add(new Action(at + 1_000 + random.nextInt(8_000), Kind.HEAL, victim, other, 0));
+            }
+            if (random.nextBoolean()) {
+                long dies = at + random.nextInt(5_000);
+                all.add(new Action(dies, Kind.POWER_CUT, victim, other, 0));
+                for (int node = 0; node < members; node++) {
+                    all.add(new Action(dies + 300 + random.nextInt(5_000), Kind.FAILOVER, node, victim, 0));
+                }
+                all.add(new Action(dies + 6_000 + random.nextInt(10_000), Kind.POWER_ON, victim, other, 0));
+            }
+        }
+        all.sort(Comparator.comparingLong(Action::at));
+        return List.copyOf(all);
+    }
+
+    /**
+     * The same with nobody who fails over, overrides or accepts loss. Now and then an appliance is cut off from all others
+     * while its clients still reach it, at once, or one network after the other, or again and again.
+     */
+    static List<Action> unattended(Random random, List<Action> story, int nodes) {
+        Set<Kind> vouching = Set.of(
+                Kind.FAILOVER,
+                Kind.FAILOVER_ACCEPT_LOSS,
+                Kind.FAILOVER_OVERRIDE,
+                Kind.UNDO_ACCEPT_LOSS,
+                Kind.RESUME,
+                Kind.RESOLVE);
+        List<Action> all = new ArrayList<>(after(
+                List.of(),
+                story.stream().filter(a -> !vouching.contains(a.kind())).toList()));
+        long end = 45_000 + story.get(story.size() - 1).at();
+        for (long at = 2_000; at < end; at += 15_000 + random.nextInt(30_000)) {
+            int victim = at < 45_000 && random.nextBoolean() ? 0 : random.nextInt(nodes);
+            Kind kind = List.of(Kind.CUT_APART, Kind.CUT_APART, Kind.POWER_CUT, Kind.MAINTENANCE_ON)
+                    .get(random.nextInt(4));
+            all.add(new Action(at - 1_500, Kind.AUTO_ON, 0, 1, 0));
+            if (random.nextInt(5) == 0) {
+                all.add(new Action(at, Kind.STEPS_FAIL, random.nextInt(nodes), 0, random.nextInt(100)));
+            }
+            if (kind == Kind.CUT_APART) {
+                for (int flaps = random.nextInt(3); flaps >= 0; flaps--) {
+                    at = cutOff(all, random, at, victim, nodes) + random.nextInt(flaps == 0 ? 25_000 : 6_000);
+                    all.add(new Action(at, Kind.HEAL, victim, 0, 0));
+                    at += random.nextInt(3_000);
+                }
+            } else {
+                all.add(new Action(
+                        at - 1_000,
+                        kind == Kind.POWER_CUT ? Kind.MAINTENANCE_OFF : kind,
+                        random.nextInt(nodes),
+                        random.nextInt(2),
+                        0));
+                all.add(new Action(at, Kind.POWER_CUT, victim, 0, 0));
+                all.add(new Action(at + random.nextInt(30_000), Kind.POWER_ON, victim, 0, 0));
+            }
+        }
+        all.sort(Comparator.comparingLong(Action::at));
+        return List.copyOf(all);
+    }
+
+    /** Returns when the last link is cut. */
+    private static long cutOff(List<Action> all, Random random, long at, int victim, int nodes) {
+        long last = at + (random.nextBoolean() ? 0 : random.nextInt(4_000));
+        for (int other = 0; other < nodes; other++) {
+            if (other != victim) {
+                all.add(new Action(at, Kind.CUT, victim, other, Network.STORAGE));
+                all.add(new Action(at + random.nextInt((int) (last - at) + 1), Kind.CUT_APART, victim, other, 0));
+            }
+        }
+        return last;
+    }
+
     /** It comes back, and while the group is handed back to it something else happens. */
     private static void thereAndBack(List<Action> all, Random random, long at, int node, int other) {
         List<Kind> troubles =
@@ -402,6 +490,7 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
                                         Kind.CUT_APART,
                                         Kind.CHANGE_MEMBERS,
                                         Kind.MOVE,
+                                        Kind.REPLICA,
                                         Kind.MAINTENANCE_ON,
                                         Kind.MAINTENANCE_OFF)
                                 .contains(kind)

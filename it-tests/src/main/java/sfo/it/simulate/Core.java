@@ -76,4 +76,9 @@ class Core {
     boolean storesFirst() {
         return true;
     }
+
+    /** Whether a primary holds writes back after it loses its replica, in a group with automatic failover. */
+    boolean holdsWrites() {
+        return true;
+    }
 }

@@ -12,6 +12,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import sfo.agent.rules.group.GroupRules;
+import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.FailoverInterface;
@@ -52,6 +53,9 @@ final class Group {
 
     /** Of twenty schedules three have two groups, two have three, so that the stories of the others stay what they are. */
     static int count(long seed) {
+        if (seed >= World.FIRST_WITH_SPARES) {
+            return 1;
+        }
         return switch (Math.floorMod(seed / 10, 20)) {
             case 9, 11, 14 -> 2;
             case 15, 19 -> 3;
@@ -62,7 +66,12 @@ final class Group {
     /** The first is all appliances', at home on the first; others have other homes and members, each its own terms. */
     static List<Group> all(World world, long seed, int members) {
         List<Group> all = new ArrayList<>();
-        all.add(new Group(world, 0, definition(0, 0, members, 0, members == 2).on(firstTerms(seed, members))));
+        GroupDefinition main = definition(0, 0, members, 0, members == 2 || world.spares);
+        if (world.spares && members > 2) {
+            main = main.withReplicas(List.of(main.home()));
+        }
+        all.add(new Group(
+                world, 0, world.automatic ? automatic(main, world, seed) : main.on(firstTerms(seed, members))));
         for (int i = 1; i < count(seed); i++) {
             Random random = new Random(seed * 31 + i);
             boolean pair = members == 2 || random.nextBoolean();
@@ -82,6 +91,13 @@ final class Group {
                                     : Optional.empty()))));
         }
         return List.copyOf(all);
+    }
+
+    /** With a lease, fence devices or both. */
+    private static GroupDefinition automatic(GroupDefinition group, World world, long seed) {
+        Optional<Lease> lease = Optional.of(new Lease(4 + (int) (seed / 6 % 3))).filter(any -> seed % 3 != 1);
+        return group.on(new Terms(world.witness ? List.of(world.witnessName) : List.of(), lease))
+                .withAutoFailover(Optional.of(AutoFailover.on(world.wall())));
     }
 
     /** Of ten two with a lease, two with a witness, so that the stories of the others stay what they are. */
@@ -201,13 +217,14 @@ final class Group {
      * so it is as long as the other has no reason to think again of its death.
      */
     private boolean aloneUnseen(Part part) {
-        return parts().anyMatch(other -> other != part
-                && isMember(other)
-                && !isToldOf(part, other)
-                && (other.holdsDead(part)
-                        || (other.node.power
-                                && world.network.apart(part.number, other.number)
-                                && world.network.bothWays(Network.LAN, other.number, Network.WITNESS))));
+        return !world.automatic
+                && parts().anyMatch(other -> other != part
+                        && isMember(other)
+                        && (!isToldOf(part, other) || (world.spares && !part.node.answers()))
+                        && (other.holdsDead(part)
+                                || (other.node.power
+                                        && world.network.apart(part.number, other.number)
+                                        && world.network.bothWays(Network.LAN, other.number, Network.WITNESS))));
     }
 
     /** Whether someone who votes hears that one, and is heard by {@code by}. */
@@ -230,7 +247,7 @@ final class Group {
 
     /** Two servers, or what was lost, are from here on what an operator took upon himself. */
     void excuse(String why) {
-        if (excuse.isEmpty()) {
+        if (excuse.isEmpty() && !world.automatic) {
             world.tell("-- from here on on the operator's word" + of() + ": " + why);
             excuse = why;
             world.excused = true;
@@ -363,6 +380,13 @@ final class Group {
         boolean agrees = active.abstains()
                 || active.hands.serves(
                         active.definition().orElseThrow().interfaces().get(0));
+        if (active.definition().orElseThrow().members().size() > 2
+                && hasVolume()
+                && active.mirrors()
+                && !active.abstains()
+                && !mirror.isRedundant(active)) {
+            throw new World.Violation("redundancy", active.name + " does not mirror to its standby" + of());
+        }
         if (!agrees) {
             throw new World.Violation("I2", active.name + " serves another interface than the one defined" + of());
         }

@@ -59,6 +59,9 @@ final class InvariantsPage {
                 | 10 in 100 | An appliance dies after its address opens and before its journal records that |
                 | 30 in 100 | Damaged and lost config backups, hellos, and temporary disk failures. Includes all with several groups |
 
+                Seeds from 1,000,000,000 on add planned moves. Seeds from 2,000,000,000 on have a mirrored volume in a group with
+                spares. Seeds from 3,000,000,000 on use automatic failover; no operator intervenes there, so nothing is excused.
+
                 Each invariant is checked after every event that could break it. I7 is also checked after all faults are repaired,
                 and I8 only in schedules with config backups. I5 concerns processes, so only real scenarios test it. Two active
                 appliances or lost writes are not a violation if an operator caused them: with `--override`, `--accept-loss`,
@@ -126,7 +129,7 @@ final class InvariantsPage {
 
     private static Optional<Simulation.Result> first(Mutation way, String before) {
         LongStream known = read(before).stream().filter(f -> f.way() == way).mapToLong(Found::seed);
-        return found(way, known).or(() -> found(way, LongStream.rangeClosed(1, SEARCH)));
+        return found(way, known).or(() -> found(way, LongStream.range(way.firstSeed, way.firstSeed + SEARCH)));
     }
 
     private static Optional<Simulation.Result> found(Mutation way, LongStream seeds) {

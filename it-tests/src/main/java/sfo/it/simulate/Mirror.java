@@ -1,9 +1,11 @@
 package sfo.it.simulate;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeSet;
 import sfo.agent.rules.member.Input;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 
@@ -14,6 +16,9 @@ final class Mirror {
     private static final int STALL = 4_500;
     /** A replica that heard nothing for so long takes its link for lost. */
     private static final int SILENT = 3_000;
+
+    /** How much longer the primary waits in a group with automatic failover, after it has noticed the loss. */
+    private static final int HOLD = 10_000;
 
     private final Group group;
     private final World world;
@@ -47,8 +52,31 @@ final class Mirror {
 
     /** By what is known there. */
     private Part other(Part part) {
-        List<String> members = part.definition().orElseGet(group::definition).members();
-        return group.on(members.get(members.get(0).equals(part.name) ? 1 : 0));
+        GroupDefinition known = part.definition().orElseGet(group::definition);
+        List<String> members = known.members();
+        if (members.size() == 2 && known.replicas().isEmpty()) {
+            return group.on(members.get(members.get(0).equals(part.name) ? 1 : 0));
+        }
+        // A link stays with its two ends, whatever the definition says meanwhile. Nobody is linked to itself.
+        return !part.side.link.isEmpty() && !part.side.peer.isEmpty()
+                ? group.on(part.side.peer)
+                : known.standbyOf(part.name).map(group::on).orElse(part);
+    }
+
+    /** Whether it mirrors to its standby, unless only an operator can let that happen. */
+    boolean isRedundant(Part active) {
+        GroupDefinition known = active.definition().orElseThrow();
+        Optional<Part> standby = known.standbyOf(active.name).map(group::on);
+        if (standby.isEmpty()) {
+            return known.members().stream()
+                    .filter(member -> !member.equals(active.name))
+                    .allMatch(
+                            member -> known.maintenance().contains(member) || group.on(member).side.sync == Sync.SOLO);
+        }
+        // The model starts no mirror after an override that was rolled back.
+        return standby.get().side.sync == Sync.SOLO
+                || !active.side.claim.equals(active.claim())
+                || linked(active, standby.get());
     }
 
     /** A primary whose own disk fails tells its clients so, and goes on mirroring. */
@@ -74,6 +102,8 @@ final class Mirror {
             String link = world.freshId();
             p.side.link = link;
             s.side.link = link;
+            p.side.peer = s.name;
+            s.side.peer = p.name;
             s.side.role = Role.SECONDARY;
             s.side.claim = p.side.claim;
             s.side.written = false;
@@ -90,7 +120,9 @@ final class Mirror {
     private void stall(Part p) {
         if (stalledSince < 0) {
             stalledSince = world.now();
-            stallEnds = world.now() + 3_600 + world.dice(STALL - 3_600);
+            // In the worst case, a reset tells the primary at once.
+            boolean holds = world.automatic && world.core.holdsWrites() && p.side.sync == Sync.REPLICATING;
+            stallEnds = world.now() + (holds ? HOLD : 3_600 + world.dice(STALL - 3_600));
         } else if (world.now() >= stallEnds) {
             stalledSince = -1;
             p.side.link = "";
@@ -252,6 +284,8 @@ final class Mirror {
         String link = world.freshId();
         receiver.side.link = link;
         giver.side.link = link;
+        receiver.side.peer = giver.name;
+        giver.side.peer = receiver.name;
         receiver.side.written = false;
         receiver.side.is(Sync.REPLICATING, receiver.node.wall());
         giver.side.is(Sync.REPLICATING, giver.node.wall());

@@ -11,12 +11,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import sfo.agent.rules.backup.BackupParts;
 import sfo.agent.rules.backup.BackupRules;
 import sfo.agent.rules.backup.BadBackup;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.group.GroupState;
+import sfo.agent.rules.member.Assessment;
 import sfo.agent.rules.member.Decision;
 import sfo.agent.rules.member.HandOver;
 import sfo.agent.rules.member.Input;
@@ -474,12 +476,134 @@ enum Mutation {
             return super.held(state, me)
                     .filter(d -> GroupRules.standing(state, me.self(), me.boot()) == Standing.HOLDS);
         }
+    }),
+    /** lets a spare take over from its older copy as if it were the standby */
+    TRUST_A_SPARE(World.FIRST_WITH_SPARES, new Core() {
+        @Override
+        Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
+            boolean failsOver = input instanceof Input.Assessed
+                    || (input instanceof Input.Wanted w && w.what() instanceof OperatorRequest.Failover);
+            UnaryOperator<GroupDefinition> standby =
+                    d -> d.withReplicas(List.of(state.claim().appliance(), me.self()))
+                            .above(d.version() - 1);
+            Input trusting = input instanceof Input.Assessed a
+                    ? new Input.Assessed(
+                            a.wish(),
+                            a.what(),
+                            a.assessment()
+                                    .map(it -> new Assessment(
+                                            standby.apply(it.group()), it.from(), it.reasons(), it.dossier())),
+                            a.error())
+                    : input;
+            return super.member(
+                    me, failsOver ? seeing(state, standby, state.autoStop()) : state, memory, now, trusting);
+        }
+    }),
+    /** ends the mirror to the old standby before a majority knows of the new one */
+    DROP_THE_STANDBY_EARLY(World.FIRST_WITH_SPARES, new Core() {
+        @Override
+        Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
+            Decision d = super.member(me, state, memory, now, input);
+            boolean announces = d.memory()
+                    .operation()
+                    .filter(o -> o.stage() instanceof Operation.Stage.Announcing)
+                    .isPresent();
+            return then(
+                    d,
+                    new Decision(
+                            d.memory(),
+                            List.of(),
+                            memory.mirrors().stream()
+                                    .filter(mirror -> announces)
+                                    .<MemberEffect>map(mirror -> new MemberEffect.DropMirror(
+                                            state.definition()
+                                                    .orElseThrow()
+                                                    .volumes()
+                                                    .get(0),
+                                            mirror.link()))
+                                    .toList()));
+        }
+    }),
+    /** chooses no new standby after a failover */
+    LEAVE_THE_SPARES_IDLE(World.FIRST_WITH_SPARES, new Core() {
+        @Override
+        Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
+            UnaryOperator<GroupDefinition> nobody = d -> d.members().stream()
+                    .reduce(d, (all, m) -> all.withMaintenance(m, true), (x, y) -> y)
+                    .above(d.version() - 1);
+            return super.member(
+                    me,
+                    input instanceof Input.Tick ? seeing(state, nobody, state.autoStop()) : state,
+                    memory,
+                    now,
+                    input);
+        }
+    }),
+    /** fails over automatically from a primary that goes on alone at once */
+    AUTOMATE_WITHOUT_THE_HOLD(World.FIRST_AUTOMATIC, new Core() {
+        @Override
+        boolean holdsWrites() {
+            return false;
+        }
+    }),
+    /** resumes without waiting for the write hold */
+    RESUME_WITHOUT_THE_HOLD(World.FIRST_AUTOMATIC, new Core() {
+        @Override
+        Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
+            return super.member(
+                    me,
+                    state,
+                    with(
+                            memory,
+                            memory.holdersHeard(),
+                            now.nanos() - Duration.ofHours(1).toNanos()),
+                    now,
+                    input);
+        }
+    }),
+    /** fails over automatically however long fencing took */
+    AUTOMATE_AFTER_A_SLOW_FENCE(World.FIRST_AUTOMATIC, new Core() {
+        @Override
+        Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
+            Moment then = memory.operation()
+                    .filter(o -> input instanceof Input.Fenced)
+                    .map(o -> new Moment(o.beganAt(), o.asks(), now.id(), now.seen()))
+                    .orElse(now);
+            return super.member(me, state, memory, then, input);
+        }
+    }),
+    /** fails over automatically during maintenance */
+    AUTOMATE_IN_MAINTENANCE(World.FIRST_AUTOMATIC, new Core() {
+        @Override
+        Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
+            UnaryOperator<GroupDefinition> none = d -> d.members().stream()
+                    .reduce(d, (all, m) -> all.withMaintenance(m, false), (x, y) -> y)
+                    .above(d.version() - 1);
+            boolean standsBy =
+                    state.servingSaga().isEmpty() && state.openOperation().isEmpty();
+            return super.member(me, standsBy ? seeing(state, none, state.autoStop()) : state, memory, now, input);
+        }
+    }),
+    /** repeats an automatic failover that failed */
+    AUTOMATE_AGAIN_AFTER_A_FAILURE(World.FIRST_AUTOMATIC, new Core() {
+        @Override
+        Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
+            return super.member(me, seeing(state, d -> d, Optional.empty()), memory, now, input);
+        }
     });
 
     @SuppressWarnings("ImmutableEnumChecker") // a core has no state
     final Core core;
 
+    /** The first seed of the schedules in which the broken decision is made. */
+    final long firstSeed;
+
     Mutation(Core core) {
+        this(1, core);
+    }
+
+    Mutation(long firstSeed, Core core) {
+        this.firstSeed = firstSeed;
         this.core = core;
     }
 
@@ -500,7 +624,35 @@ enum Mutation {
                 b.leased());
     }
 
+    private static GroupState seeing(
+            GroupState s, UnaryOperator<GroupDefinition> change, Optional<GroupEvent.AutoFailoverStopped> stop) {
+        return new GroupState(
+                s.ordinal(),
+                s.definition().map(change),
+                s.claim(),
+                s.conflict(),
+                s.servingSaga(),
+                s.servingBoot(),
+                s.openOperation(),
+                s.returnsTo(),
+                s.operations(),
+                s.lastSigns(),
+                s.deaths(),
+                s.abstained(),
+                s.abstains(),
+                s.leased(),
+                s.overridden(),
+                s.unmirrored(),
+                s.skipped(),
+                stop,
+                s.destroyed());
+    }
+
     private static Memory holdersHeard(Memory memory, Map<String, Long> heard) {
+        return with(memory, heard, memory.idleSince());
+    }
+
+    private static Memory with(Memory memory, Map<String, Long> heard, long idleSince) {
         return new Memory(
                 memory.beats(),
                 memory.marks(),
@@ -511,6 +663,7 @@ enum Mutation {
                 memory.mirrors(),
                 memory.handOver(),
                 memory.operation(),
+                idleSince,
                 memory.resumeAfter(),
                 memory.resumesFailed(),
                 memory.resumeFailure(),

@@ -35,6 +35,7 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views.EvidenceView;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.events.SagaEvent;
+import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
@@ -87,7 +88,10 @@ final class Part {
     /** The last operation that an operator began here put up with lost writes. */
     private boolean lossPutUpWith;
 
+    private Claim lossAcceptedUnder = Claim.NONE;
     private boolean takesOver;
+    /** The setting under which an automatic failover was rolled back here. */
+    private Optional<Instant> failedUnder = Optional.empty();
     /** Whether its host has the lease's gate, and until when frames pass that. */
     boolean gated;
 
@@ -101,11 +105,22 @@ final class Part {
         this.name = node.name;
         this.hands = new Hands(this);
         this.me = member("");
+        if (world.spares) {
+            side.since = Optional.of(world.wall()); // Its backing was created with the volume.
+        }
     }
 
     private Member member(String incarnation) {
         return new Member(
-                group.name(), name, node.boot(), Optional.empty(), incarnation, (of, volume) -> "/srv/" + volume);
+                group.name(),
+                name,
+                node.boot(),
+                Optional.empty(),
+                incarnation,
+                (of, volume) -> "/srv/" + volume,
+                group.definition().members().stream()
+                        .filter(member -> world.fences)
+                        .collect(Collectors.toMap(member -> member, member -> "fence_sim")));
     }
 
     // --- what is true
@@ -245,6 +260,7 @@ final class Part {
 
     void losesJournal() {
         stored = GroupState.EMPTY;
+        failedUnder = Optional.empty();
         sagaLogs.clear();
         group.changed();
     }
@@ -480,6 +496,16 @@ final class Part {
                 long left = node.millisUntil(a.nanos());
                 passUntil = left > 0 ? world.now() + left : passUntil;
             });
+        } else if (act instanceof MemberEffect.WakeIn a) {
+            node.later(a.millis(), () -> take(new Input.Wake()));
+        } else if (act instanceof MemberEffect.Fence a) {
+            fence(a);
+        } else if (act instanceof MemberEffect.DropMirror a) {
+            node.later(world.dice(200), () -> {
+                if (side.link.equals(a.link())) {
+                    group.mirror.end(this);
+                }
+            });
         } else if (act instanceof MemberEffect.AcceptLoss a) {
             acceptLoss = a.accepted();
         } else if (act instanceof MemberEffect.KeepMirror a) {
@@ -488,6 +514,33 @@ final class Part {
             }
             node.later(5 + world.dice(40), () -> then(a.wish()));
         }
+    }
+
+    /** A device is sometimes slow, and sometimes fails. An administrator switches the appliance on again later. */
+    private void fence(MemberEffect.Fence a) {
+        node.later(world.chance(0.2) ? world.dice(15_000) : 100 + world.dice(1_500), () -> {
+            boolean off = !world.chance(0.1);
+            if (off) {
+                Node victim = world.node(a.appliance());
+                victim.powerCut();
+                world.later(5_000 + world.dice(20_000), victim::powerOn);
+            }
+            take(new Input.Fenced(a.wish(), a.appliance(), off, ""));
+        });
+    }
+
+    /** What must hold whenever an automatic failover makes its claim. */
+    private void checkAutomatic(SagaRequest.Open failover) {
+        GroupDefinition known = state.definition().orElseThrow();
+        AutoFailover setting = known.autoFailover().orElseThrow();
+        if (known.maintenance().contains(name)
+                || known.maintenance().contains(failover.plan().from())) {
+            throw new World.Violation("maintenance", name + " fails over automatically during maintenance");
+        }
+        if (setting.suspended() || failedUnder.equals(Optional.of(setting.since()))) {
+            throw new World.Violation("stop", name + " fails over automatically after it should have stopped");
+        }
+        world.automaticFailovers++;
     }
 
     private void tellHolding() {
@@ -558,7 +611,9 @@ final class Part {
 
     /** As the agent does it: the mirror ends before its other side changes, and begins anew with whoever that is then. */
     void changesMembers(Requests.MembersChange c) {
-        if (!group.hasVolume()) {
+        if (!group.hasVolume()
+                || (group.definition().members().size() > 2
+                        && !c.out().equals(state.definition().flatMap(d -> d.standbyOf(name))))) {
             types(change(c));
             return;
         }
@@ -607,6 +662,10 @@ final class Part {
 
     private void replied(String id, Answer answer) {
         OperatorRequest wish = wishes.remove(id);
+        if (world.automatic && wish == null && answer.text().startsWith("the operation failed and was rolled back")) {
+            failedUnder =
+                    state.definition().flatMap(GroupDefinition::autoFailover).map(AutoFailover::since);
+        }
         // one that clients may have written to keeps it, and says so by another code
         if (wish instanceof OperatorRequest.Failover
                 && answer.exit() == ExitCode.ROLLED_BACK
@@ -659,11 +718,17 @@ final class Part {
     private void order(String id, SagaRequest order) {
         if (order instanceof SagaRequest.Open o) {
             takesOver = o.kind() == SagaEvent.Kind.FAILOVER;
+            if (takesOver && world.automatic) {
+                checkAutomatic(o);
+            }
             if (o.kind() != SagaEvent.Kind.HAND_OVER) {
                 // who resumes on an operator's word does not know what a silent one has
                 lossPutUpWith = takesOver
                         ? puttingUpWithLoss()
                         : o.by().uid() == 0 && o.by().user().equals("root");
+                // An accepted loss stays accepted if the failover is interrupted and then resumed.
+                lossPutUpWith |= world.spares && lossAcceptedUnder.equals(o.claim());
+                lossAcceptedUnder = lossPutUpWith ? o.claim() : lossAcceptedUnder;
             }
             saga(id).open(o, node.boot(), node.wall());
         } else if (order instanceof SagaRequest.MayOpen longer) {

@@ -35,6 +35,8 @@ final class Proof {
     /** It lives, and no channel leads there, though others do: nobody can tell that from its death. */
     private boolean apart;
 
+    private List<EvidenceView> evidence = List.of();
+
     Proof(Part part) {
         this.part = part;
         this.world = part.world;
@@ -69,7 +71,9 @@ final class Proof {
         });
         witnessed.forEach((device, yes) ->
                 witnesses.add(new Probe("witness", Optional.of(device), true, yes ? Heard.ANSWER : Heard.NOTHING, "")));
-        List<EvidenceView> told = part.told(other.name);
+        // As in the agent, what others tell does not count against a fence device's report.
+        List<EvidenceView> told =
+                evidence.stream().anyMatch(e -> e.finding().equals("OFF")) ? evidence : part.told(other.name);
         DossierView dossier = world.core.judge(other.name, told, probes, witnesses);
         boolean silent = answered.values().stream().noneMatch(yes -> yes);
         boolean proved = witnessed.values().stream().anyMatch(yes -> yes);
@@ -84,6 +88,7 @@ final class Proof {
     }
 
     void assess(MemberEffect.Assess a) {
+        evidence = a.evidence();
         Part from = part.group.on(a.from());
         Instant began = part.node.wall();
         Runnable validate = () -> part.take(new Input.Assessed(a.wish(), a.what(), Optional.empty(), "no such wish"));

@@ -20,6 +20,8 @@ final class Side {
     boolean earlier;
 
     String link = "";
+    /** The other end of the last link. */
+    String peer = "";
     /** Numbers of the records that it has. */
     Set<Integer> data = new TreeSet<>();
     /** Records that were written here while nobody else got them, since it was promoted. */

@@ -25,7 +25,8 @@ public final class Simulate implements Callable<Integer> {
             names = "--seed",
             paramLabel = "S",
             description = "the first; with --seeds 1 its story is told. Seeds from " + World.FIRST_WITH_MOVES
-                    + " on add planned moves")
+                    + " on add planned moves, from " + World.FIRST_WITH_SPARES + " on have spares, and from "
+                    + World.FIRST_AUTOMATIC + " on fail over automatically")
     private long seed = System.nanoTime() & 0xffffff;
 
     @Option(

@@ -12,6 +12,7 @@ import sfo.agent.rules.definition.GrowthRules;
 import sfo.agent.rules.definition.InterfaceRules;
 import sfo.agent.rules.member.OperatorRequest;
 import sfo.protocol.control.Requests;
+import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Lease;
@@ -43,6 +44,7 @@ final class Simulation {
             int members,
             List<Action> actions,
             long events,
+            int automaticFailovers,
             boolean excused,
             boolean unsettled,
             Optional<World.Violation> violation,
@@ -65,6 +67,9 @@ final class Simulation {
     static Result run(Core core, long seed) {
         Random random = new Random(seed);
         int members = random.nextInt(3) > 0 ? 2 : 3 + random.nextInt(5);
+        if (seed >= World.FIRST_WITH_SPARES) {
+            return runLarger(core, seed, random);
+        }
         List<Action> story = Action.story(random, World.appliances(seed, members), 4 + random.nextInt(16));
         List<Action> more = World.hasWitness(seed) ? Action.withTerms(random, story) : story;
         if (World.isWhole(seed)) {
@@ -98,6 +103,29 @@ final class Simulation {
         return run(core, seed, members, groups > 1 ? Action.among(random, more, groups) : more);
     }
 
+    /** One group with a mirrored volume and at least three voters. */
+    private static Result runLarger(Core core, long seed, Random random) {
+        boolean automatic = seed >= World.FIRST_AUTOMATIC;
+        int members = automatic && World.hasWitness(seed)
+                ? 2 + random.nextInt(4) / 3
+                : 3 + random.nextInt(5) / 3 * random.nextInt(3);
+        int nodes = World.appliances(seed, members);
+        List<Action> story = Action.story(random, nodes, 3 + random.nextInt(10));
+        if (World.isWhole(seed)) {
+            story = Action.withDisks(random, story, nodes);
+        }
+        if (World.changesMembers(seed)) {
+            story = Action.withMembers(random, story, nodes);
+        }
+        if (random.nextInt(3) == 0) {
+            story = Action.withMoves(random, story, members);
+        }
+        if (members > 2 && (!automatic || random.nextInt(3) == 0)) {
+            story = Action.withSpares(random, story, members);
+        }
+        return run(core, seed, members, automatic ? Action.unattended(random, story, nodes) : story);
+    }
+
     static Result run(Core core, long seed, int members, List<Action> actions) {
         World world = new World(core, seed, members);
         Optional<World.Violation> violation = Optional.empty();
@@ -113,7 +141,15 @@ final class Simulation {
             violation = Optional.of(v);
         }
         return new Result(
-                seed, members, actions, world.steps, world.excused, world.unsettled, violation, world.story());
+                seed,
+                members,
+                actions,
+                world.steps,
+                world.automaticFailovers,
+                world.excused,
+                world.unsettled,
+                violation,
+                world.story());
     }
 
     private static void play(World world, List<Action> actions) {
@@ -205,6 +241,14 @@ final class Simulation {
             case CHANGE_TERMS -> changeTerms(part.group, action.number());
             case CHANGE_MEMBERS -> changeMembers(part.group, World.name(action.other()), action.number());
             case CHANGE_INTERFACE -> changeInterface(part.group, action.number());
+            case REPLICA -> part.types(planned(group, Requests.Planned.Kind.REPLICA, World.name(action.other())));
+            case AUTO_ON ->
+                part.group
+                        .parts()
+                        .filter(Part::isServing)
+                        .findFirst()
+                        .ifPresent(active -> active.types(new OperatorRequest.Change(
+                                d -> d.withAutoFailover(Optional.of(AutoFailover.on(world.wall()))), "on", Node.ROOT)));
             case GROW -> grow(part.group);
             case MOVE -> part.types(planned(group, Requests.Planned.Kind.MOVE, World.name(action.other())));
             case ADOPT ->
@@ -281,7 +325,7 @@ final class Simulation {
                 .filter(part -> !members.contains(part.name) && group.mayJoin(part, on))
                 .map(part -> part.name)
                 .findFirst();
-        boolean adds = number % 4 == 0 && !group.hasVolume();
+        boolean adds = number % 4 == 0 && (!group.hasVolume() || members.size() > 2);
         boolean removes = number % 4 == 1 && members.size() > 2;
         if (in.isEmpty() && !removes) {
             return;

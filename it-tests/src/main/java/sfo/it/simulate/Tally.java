@@ -9,8 +9,11 @@ final class Tally {
     private final LongAdder excused = new LongAdder();
     private final LongAdder unsettled = new LongAdder();
 
+    private final LongAdder automatic = new LongAdder();
+
     void add(Simulation.Result result) {
         schedules.increment();
+        automatic.add(result.automaticFailovers());
         events.add(result.events());
         excused.add(result.excused() ? 1 : 0);
         unsettled.add(result.unsettled() ? 1 : 0);
@@ -26,9 +29,14 @@ final class Tally {
         return unsettled.doubleValue() / schedules.sum();
     }
 
+    long automaticFailovers() {
+        return automatic.sum();
+    }
+
     @Override
     public String toString() {
         return "%d schedules, %d events; %d had an operator override, %d ended waiting for an operator"
-                .formatted(schedules.sum(), events.sum(), excused.sum(), unsettled.sum());
+                        .formatted(schedules.sum(), events.sum(), excused.sum(), unsettled.sum())
+                + (automatic.sum() == 0 ? "" : "; " + automatic.sum() + " automatic failovers");
     }
 }

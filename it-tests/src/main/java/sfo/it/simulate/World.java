@@ -19,6 +19,8 @@ import sfo.protocol.model.ConfigBackup;
 final class World {
     static final long FIRST_WITH_MOVES = 1_000_000_000L;
 
+    static final long FIRST_WITH_SPARES = 2_000_000_000L;
+    static final long FIRST_AUTOMATIC = 3_000_000_000L;
     private static final Instant EPOCH = Instant.parse("2026-01-01T00:00:00Z");
     private static final int STORY_LINES = 400;
 
@@ -58,6 +60,13 @@ final class World {
 
     final String witnessName;
     final boolean interfacesChange;
+    /** Whether a group of three or more has a mirrored volume. */
+    final boolean spares;
+    /** Whether failovers are automatic. No operator then vouches for anything, so every invariant holds without excuse. */
+    final boolean automatic;
+    /** Whether each appliance has a fence device for all others. */
+    final boolean fences;
+
     /** Whether appliances greet one another beside their groups, keep config backups, and have disks that fail. */
     final boolean whole;
     /** Every config backup that any appliance made, to the letter. */
@@ -72,6 +81,7 @@ final class World {
     private long now;
     private long order;
     long steps;
+    int automaticFailovers;
     /** Whether any group was on an operator's word for a while. */
     boolean excused;
     /** Whether any group waits for an operator in the end. */
@@ -83,6 +93,9 @@ final class World {
         this.witness = hasWitness(seed);
         this.witnessName = name(members);
         this.interfacesChange = changesInterfaces(seed);
+        this.spares = seed >= FIRST_WITH_SPARES;
+        this.automatic = seed >= FIRST_AUTOMATIC;
+        this.fences = automatic && seed % 3 != 0;
         this.whole = isWhole(seed);
         this.groups = Group.all(this, seed, members);
         for (int i = 0; i < appliances(seed, members); i++) {
@@ -92,7 +105,7 @@ final class World {
 
     /** And whether who votes, and the lease, change. */
     static boolean hasWitness(long seed) {
-        return Math.floorMod(seed, 10) == 4 || Math.floorMod(seed, 10) == 8;
+        return seed >= FIRST_AUTOMATIC ? seed % 2 == 0 : Math.floorMod(seed, 10) == 4 || Math.floorMod(seed, 10) == 8;
     }
 
     /** Those with several groups, and of twenty one more: the stories of the others stay what they are. */
@@ -113,7 +126,7 @@ final class World {
     /** Of ten one with an appliance more, the last, that is no member at first, and members that change. */
     static boolean changesMembers(long seed) {
         long kind = Math.floorMod(seed / 10, 20);
-        return kind == 7 || kind == 18;
+        return seed < FIRST_AUTOMATIC && (kind == 7 || kind == 18);
     }
 
     /** Of forty one in which half of the others lose sight of a holder with a lease long before the rest. */
@@ -133,7 +146,7 @@ final class World {
 
     /** Two of three schedules with planned actions also change the failover interface. */
     static boolean changesInterfaces(long seed) {
-        return hasMoves(seed) && seed % 3 != 1;
+        return hasMoves(seed) && seed < FIRST_WITH_SPARES && seed % 3 != 1;
     }
 
     static int appliances(long seed, int members) {

@@ -61,6 +61,26 @@ class SimulationTest {
         assertEverythingHoldsWithMoves(SCHEDULES / 3);
     }
 
+    @Test
+    void everythingHoldsInAShortRunWithSparesAndAutomaticFailover() {
+        assertEverythingHoldsInLargerGroups(60);
+    }
+
+    @Test
+    @LongTest
+    void everythingHoldsWithSparesAndAutomaticFailover() {
+        assertEverythingHoldsInLargerGroups(SCHEDULES / 3);
+    }
+
+    private static void assertEverythingHoldsInLargerGroups(int schedules) {
+        Tally tally = new Tally();
+        for (long first : List.of(World.FIRST_WITH_SPARES, World.FIRST_AUTOMATIC)) {
+            assertThat(Simulation.search(new Core(), first, schedules, tally).map(SimulationTest::story))
+                    .isEmpty();
+        }
+        assertThat(tally.automaticFailovers()).as("%s", tally).isGreaterThan(schedules / 4);
+    }
+
     private static void assertEverythingHoldsWithMoves(int schedules) {
         assertThat(Simulation.search(new Core(), World.FIRST_WITH_MOVES, schedules, new Tally())
                         .map(SimulationTest::story))

@@ -78,6 +78,22 @@ public interface Host {
         return List.of();
     }
 
+    /** What would keep the group's systemd units from starting on this host. */
+    default List<Reason> probeUnits(GroupDefinition group, Call call) throws HostException {
+        return group.units().stream()
+                .map(unit -> new Reason(
+                        "UNIT-UNUSABLE",
+                        Reason.Weight.BLOCKS,
+                        "this host cannot run systemd units such as " + unit,
+                        "use appliances that run systemd"))
+                .toList();
+    }
+
+    /** Empty if this host cannot copy a replica, as an embedded host. */
+    default Optional<Drills> drills() {
+        return Optional.empty();
+    }
+
     /** What clients cannot use of a group that is served here. Cheap enough for every status request. */
     default List<Reason> unusable(GroupDefinition group, Call call) throws HostException {
         return List.of();

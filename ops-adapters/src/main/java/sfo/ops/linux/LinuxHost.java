@@ -17,6 +17,7 @@ import javax.net.ssl.SSLContext;
 import sfo.config.load.Settings;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
+import sfo.ops.api.Drills;
 import sfo.ops.api.FenceDevices;
 import sfo.ops.api.Host;
 import sfo.ops.api.HostException;
@@ -26,6 +27,8 @@ import sfo.ops.api.LunFiles;
 import sfo.ops.api.ServiceRuns;
 import sfo.ops.api.UserAccounts;
 import sfo.ops.autoservice.VolumeServices;
+import sfo.ops.drill.AfterDrills;
+import sfo.ops.drill.ReplicaDrills;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Systemd;
 import sfo.ops.exec.Tools;
@@ -41,6 +44,7 @@ import sfo.ops.network.Namespace;
 import sfo.ops.network.Network;
 import sfo.ops.network.NetworkChecks;
 import sfo.ops.server.GroupServers;
+import sfo.ops.server.UnitAdapter;
 import sfo.ops.share.Accounts;
 import sfo.ops.share.AnsweringSharesAdapter;
 import sfo.ops.share.ShareChecks;
@@ -102,6 +106,8 @@ public final class LinuxHost implements Host, AutoCloseable {
     private final OfflineResources offline;
     private final AddressGate gate;
     private final Settings settings;
+    private final UnitAdapter units;
+    private final ReplicaDrills drills;
     private final Map<String, List<Adapter<? extends Resource>>> families = new TreeMap<>();
 
     /** @param keys for what this process itself sends to other agents */
@@ -134,10 +140,28 @@ public final class LinuxHost implements Host, AutoCloseable {
         kernelIscsi = new KernelIscsiAdapter(new LioModules(exec));
         domains = new DomainMember(exec, servers);
         users = new LinuxUsers(exec, new SmbPasswords(exec, servers));
+        drills = new ReplicaDrills(new ReplicaDrills.Parts(
+                exec,
+                ownMirror,
+                servers,
+                settings.data().resolve("drills"),
+                settings.run().resolve("drills"),
+                this::mountPoint,
+                Stream.<Adapter<?>>concat(
+                                network.adapters().stream(),
+                                Stream.of(
+                                        new SmbServerAdapter(exec, servers),
+                                        new NfsServerAdapter(exec, servers),
+                                        new AnsweringSharesAdapter(exec),
+                                        new IscsiServerAdapter(servers),
+                                        new AnsweringTargetsAdapter(this::mountPoint)))
+                        .toList()));
+        units = new UnitAdapter(exec, settings.appliance(), settings.allowedUnits(), Path.of("/run/systemd/system"));
+        families.put("unit", List.of(units));
         families.put(
                 "volume",
                 List.of(
-                        mirror.primary(),
+                        new AfterDrills(mirror.primary(), drills),
                         mirror.mirrored(),
                         new FileSystemCheck(exec, mirror::disk, settings.run().resolve("fsck")),
                         new FileSystemMount(exec, mirror::disk),
@@ -297,10 +321,26 @@ public final class LinuxHost implements Host, AutoCloseable {
 
     @Override
     public List<Reason> unusable(GroupDefinition group, Call call) throws HostException {
-        return Stream.concat(
-                        network.deadLinks(group, settings.appliance(), call).stream(),
-                        offline.report(group, mounts(group)).stream())
-                .toList();
+        List<Reason> found = new ArrayList<>(network.deadLinks(group, settings.appliance(), call));
+        found.addAll(offline.report(group, mounts(group)));
+        for (String unit : group.units()) {
+            units.outage(group.name(), unit, call).ifPresent(found::add);
+        }
+        return found;
+    }
+
+    @Override
+    public List<Reason> probeUnits(GroupDefinition group, Call call) throws HostException {
+        List<Reason> found = new ArrayList<>();
+        for (String unit : group.units()) {
+            units.fault(group.name(), unit, call).ifPresent(found::add);
+        }
+        return found;
+    }
+
+    @Override
+    public Optional<Drills> drills() {
+        return Optional.of(drills);
     }
 
     @Override
@@ -396,6 +436,7 @@ public final class LinuxHost implements Host, AutoCloseable {
 
     @Override
     public void close() {
+        drills.close();
         gate.close();
         network.close();
         drbd.close();

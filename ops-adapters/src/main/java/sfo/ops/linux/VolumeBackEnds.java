@@ -269,6 +269,11 @@ public final class VolumeBackEnds implements Mirror {
     }
 
     @Override
+    public void holdAfterLinkLoss(String group, Volume volume, boolean hold) throws HostException {
+        of(volume).holdAfterLinkLoss(group, volume, hold);
+    }
+
+    @Override
     public Found reach(String group, Volume volume, Call call) throws HostException {
         return of(volume).reach(group, volume, call);
     }

@@ -153,6 +153,12 @@ public interface Mirror {
      */
     default void serves(String group, Volume volume, Call call) throws HostException {}
 
+    /**
+     * Sets whether the primary acknowledges no write for ten seconds after it loses its replica, instead of going on alone
+     * at once. An automatic failover relies on that. The setting outlasts the agent.
+     */
+    default void holdAfterLinkLoss(String group, Volume volume, boolean hold) throws HostException {}
+
     /** Primary: ends the mirror in order, the last write delivered; the volume goes on SOLO. */
     void disconnect(String group, Volume volume, Call call) throws HostException;
 

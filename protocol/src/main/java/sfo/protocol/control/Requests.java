@@ -77,7 +77,11 @@ public final class Requests {
             MOVE,
             ADOPT,
             MAINTENANCE_ON,
-            MAINTENANCE_OFF
+            MAINTENANCE_OFF,
+            /** Makes the appliance the standby, to which the volumes are mirrored. */
+            REPLICA,
+            /** The same, even if it has writes that the active appliance never received. */
+            REPLICA_OVERWRITE
         }
     }
 

@@ -87,7 +87,32 @@ public final class Views {
             List<MirrorState> mirrors,
             List<BackupView> backups,
             List<Reason> reasons,
-            Optional<SagaView> operation) {
+            Optional<SagaView> operation,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Drill> drill) {
+        public GroupView {
+            drill = Objects.requireNonNullElse(drill, Optional.empty());
+        }
+
+        /** Without a drill. */
+        public GroupView(
+                GroupDefinition definition,
+                GroupState state,
+                Claim claim,
+                boolean servedHere,
+                String waiting,
+                List<MirrorState> mirrors,
+                List<BackupView> backups,
+                List<Reason> reasons,
+                Optional<SagaView> operation) {
+            this(definition, state, claim, servedHere, waiting, mirrors, backups, reasons, operation, Optional.empty());
+        }
+
+        /** With the last drill on this appliance. */
+        public GroupView withDrill(Optional<Drill> last) {
+            return new GroupView(
+                    definition, state, claim, servedHere, waiting, mirrors, backups, reasons, operation, last);
+        }
+
         /** With the newest of {@code all} for each pair of members, as source and keeper. */
         public GroupView withBackups(List<BackupView> all) {
             Map<List<String>, BackupView> newest = new LinkedHashMap<>();
@@ -106,7 +131,8 @@ public final class Views {
                     mirrors,
                     List.copyOf(newest.values()),
                     reasons,
-                    operation);
+                    operation,
+                    drill);
         }
     }
 

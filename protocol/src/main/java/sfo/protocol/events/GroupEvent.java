@@ -29,6 +29,7 @@ import sfo.protocol.model.GroupDefinition;
     @JsonSubTypes.Type(value = GroupEvent.MirrorWanted.class, name = "mirror-wanted"),
     @JsonSubTypes.Type(value = GroupEvent.Compacted.class, name = "group-compacted"),
     @JsonSubTypes.Type(value = GroupEvent.Skipped.class, name = "resources-skipped"),
+    @JsonSubTypes.Type(value = GroupEvent.AutoFailoverStopped.class, name = "auto-failover-stopped"),
     @JsonSubTypes.Type(value = GroupEvent.Destroyed.class, name = "group-destroyed")
 })
 public sealed interface GroupEvent extends StoredEvent {
@@ -84,6 +85,14 @@ public sealed interface GroupEvent extends StoredEvent {
 
     /** The resources that an operator wants left offline while this appliance is active. Replaces any earlier list. */
     record Skipped(long ordinal, List<String> resources, Instant at) implements GroupEvent {}
+
+    /**
+     * This appliance starts no automatic failover until it is turned on again.
+     *
+     * @param why empty to end the stop
+     * @param since identifies the setting to which this applies; see {@link sfo.protocol.model.AutoFailover#since}
+     */
+    record AutoFailoverStopped(long ordinal, String why, Instant since, Instant at) implements GroupEvent {}
 
     record Destroyed(long ordinal, Instant at) implements GroupEvent {}
 }

@@ -27,7 +27,15 @@ public enum Feature {
     /** The agent stores a group's users and creates their Unix accounts. */
     GROUP_USERS,
     /** The agent creates and configures DRBD resources. */
-    MANAGED_DRBD;
+    MANAGED_DRBD,
+    /** The agent stores which two members of a larger group have the replicas. */
+    SPARES,
+    /** The agent stores the setting, holds writes after a link loss and fails over by itself. */
+    AUTO_FAILOVER,
+    /** The agent stores a schedule of drills. */
+    DRILLS,
+    /** The agent stores and starts a group's systemd units. */
+    UNITS;
 
     /** The names of all features of this build. */
     public static List<String> supported() {

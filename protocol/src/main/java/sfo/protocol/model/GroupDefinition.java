@@ -5,9 +5,11 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
@@ -27,6 +29,8 @@ import java.util.stream.Collectors;
  * @param maintenance the members that are in maintenance, sorted; no move or undo goes to them
  * @param users the users that the group manages, sorted by name
  * @param retiredExportId the highest ID of an NFS export that was removed; 0 if there is none
+ * @param replicas the active appliance and its standby, in a group that has or had spares, and empty in any other; see {@link #replicaHolders}
+ * @param units the user's own systemd units, in the order in which they start
  */
 public record GroupDefinition(
         String name,
@@ -63,11 +67,25 @@ public record GroupDefinition(
         @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
         List<GroupUser> users,
 
-        @JsonInclude(JsonInclude.Include.NON_DEFAULT) int retiredExportId) {
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) int retiredExportId,
+
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
+        List<String> replicas,
+
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<AutoFailover> autoFailover,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<DrillSchedule> drills,
+
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
+        List<String> units) {
     /** More changes than anybody makes under one claim. */
     private static final long CHANGES = 1_000_000;
 
-    /** With no member in maintenance, no users and no removed exports. */
+    public GroupDefinition {
+        autoFailover = Objects.requireNonNullElse(autoFailover, Optional.empty());
+        drills = Objects.requireNonNullElse(drills, Optional.empty());
+    }
+
+    /** With the fields of the first release. */
     public GroupDefinition(
             String name,
             long version,
@@ -102,7 +120,11 @@ public record GroupDefinition(
                 domain,
                 List.of(),
                 List.of(),
-                0);
+                0,
+                List.of(),
+                Optional.empty(),
+                Optional.empty(),
+                List.of());
     }
 
     /** Without witnesses, targets, services, patterns, servers of the kernel and a domain. */
@@ -152,6 +174,41 @@ public record GroupDefinition(
     /** One of its volumes that is on a disk which every member reaches: then who is silent is not known to be harmless. */
     public Optional<Volume> sharedVolume() {
         return volumes.stream().filter(volume -> !volume.kind().hasReplica()).findFirst();
+    }
+
+    public List<Volume> mirroredVolumes() {
+        return volumes.stream().filter(volume -> volume.kind().hasReplica()).toList();
+    }
+
+    /**
+     * The members that have the group's current data: all of them if nothing is mirrored, otherwise at most two. The other
+     * members are spares.
+     */
+    public List<String> replicaHolders() {
+        if (mirroredVolumes().isEmpty() || replicas.isEmpty()) {
+            return members;
+        }
+        return replicas.stream().filter(members::contains).toList();
+    }
+
+    public boolean isSpare(String member) {
+        return members.contains(member) && !replicaHolders().contains(member);
+    }
+
+    /** The member to which {@code active} mirrors; empty if nothing is mirrored, or none has been chosen yet. */
+    public Optional<String> standbyOf(String active) {
+        return mirroredVolumes().isEmpty() || !replicaHolders().contains(active)
+                ? Optional.empty()
+                : replicaHolders().stream()
+                        .filter(member -> !member.equals(active))
+                        .findFirst();
+    }
+
+    /** The other members that keep track of a volume that {@code active} serves. A shared disk can have several. */
+    public List<String> peersOf(String active, Volume volume) {
+        return volume.kind().hasReplica()
+                ? standbyOf(active).stream().toList()
+                : members.stream().filter(member -> !member.equals(active)).toList();
     }
 
     public Terms terms() {
@@ -231,7 +288,10 @@ public record GroupDefinition(
                 .filter(share -> share.protocol() == Share.Protocol.NFS && !kept.contains(share.id()))
                 .mapToInt(Share::id)
                 .reduce(retiredExportId, Math::max);
-        return next(changed, maintenance, users, retired);
+        return next(draft -> {
+            draft.shares = changed;
+            draft.retiredExportId = retired;
+        });
     }
 
     /**
@@ -347,7 +407,11 @@ public record GroupDefinition(
                 itsDomain,
                 maintenance.stream().filter(terms.members()::contains).toList(),
                 users,
-                retiredExportId);
+                retiredExportId,
+                replicas,
+                autoFailover,
+                drills,
+                units);
     }
 
     /** The next version, in which {@code member} is in maintenance or is not. */
@@ -356,15 +420,44 @@ public record GroupDefinition(
                 .filter(m -> m.equals(member) ? on : maintenance.contains(m))
                 .sorted()
                 .toList();
-        return next(shares, changed, users, retiredExportId);
+        return next(draft -> draft.maintenance = changed);
     }
 
     public GroupDefinition withUsers(List<GroupUser> changed) {
-        return next(shares, maintenance, changed, retiredExportId);
+        return next(draft -> draft.users = changed);
     }
 
-    private GroupDefinition next(
-            List<Share> itsShares, List<String> itsMaintenance, List<GroupUser> itsUsers, int retired) {
+    public GroupDefinition withReplicas(List<String> changed) {
+        return next(draft -> draft.replicas = changed);
+    }
+
+    public GroupDefinition withAutoFailover(Optional<AutoFailover> changed) {
+        return next(draft -> draft.autoFailover = changed);
+    }
+
+    public GroupDefinition withDrills(Optional<DrillSchedule> changed) {
+        return next(draft -> draft.drills = changed);
+    }
+
+    public GroupDefinition withUnits(List<String> changed) {
+        return next(draft -> draft.units = changed);
+    }
+
+    /** The fields that {@link #next} can change. */
+    private final class Draft {
+        List<Share> shares = shares();
+        List<String> maintenance = maintenance();
+        List<GroupUser> users = users();
+        int retiredExportId = retiredExportId();
+        List<String> replicas = replicas();
+        Optional<AutoFailover> autoFailover = autoFailover();
+        Optional<DrillSchedule> drills = drills();
+        List<String> units = units();
+    }
+
+    private GroupDefinition next(Consumer<Draft> change) {
+        Draft draft = new Draft();
+        change.accept(draft);
         return new GroupDefinition(
                 name,
                 version + 1,
@@ -372,7 +465,7 @@ public record GroupDefinition(
                 members,
                 interfaces,
                 volumes,
-                itsShares,
+                draft.shares,
                 lease,
                 witnesses,
                 former,
@@ -381,9 +474,13 @@ public record GroupDefinition(
                 patterns,
                 byKernel,
                 domain,
-                itsMaintenance,
-                itsUsers,
-                retired);
+                draft.maintenance,
+                draft.users,
+                draft.retiredExportId,
+                draft.replicas,
+                draft.autoFailover,
+                draft.drills,
+                draft.units);
     }
 
     public Optional<AutoService> service(String serviceName) {

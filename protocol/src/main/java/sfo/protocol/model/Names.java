@@ -19,7 +19,28 @@ public final class Names {
 
     private static final Pattern DEVICE = Pattern.compile("[A-Za-z0-9_.:-]{1,15}");
 
+    private static final Pattern UNIT =
+            Pattern.compile("[A-Za-z0-9][A-Za-z0-9:_.\\\\-]{0,120}(@[A-Za-z0-9:_.\\\\-]{1,120})?\\.service");
+
     private Names() {}
+
+    /**
+     * The full name of a systemd service. As with systemctl, {@code .service} may be left out.
+     *
+     * @throws Invalid for a template, another type of unit or one of the agent's own units
+     */
+    public static String unit(String value) {
+        String full = value.endsWith(".service") ? value : value + ".service";
+        if (!UNIT.matcher(full).matches()
+                || full.startsWith("sfo-")
+                || value.matches(".*\\.(socket|target|timer|mount|path|slice|scope)")) {
+            throw new Invalid(
+                    "unit",
+                    value,
+                    "a systemd service such as postgresql@15-main.service, other than the agent's own sfo-* units");
+        }
+        return full;
+    }
 
     /** @throws Invalid unless {@code value} is 1 to 32 of a-z 0-9 - _ and begins and ends with a letter or digit */
     public static String name(String what, String value) {

@@ -13,6 +13,17 @@ public enum ReasonCode {
             "A host answers on the failover address",
             "Power the old appliance off, or remove the duplicate address",
             Weight.BLOCKS),
+    AUTO_FAILOVER_STOPPED(
+            Area.LIVENESS,
+            "[Automatic failover](automatic-failover.md) has stopped after a failed attempt or repeated failovers",
+            "Fix the cause, then run `sfo group set GROUP --auto-failover on`",
+            Weight.WARNS),
+    AUTO_FAILOVER_UNSAFE(
+            Area.LIVENESS,
+            "Automatic failover is on, but a member has neither a lease nor a fence device to rely on",
+            "Configure the fence device, or set a lease",
+            Weight.BLOCKS,
+            Weight.WARNS),
     DEATH_UNPROVED(
             Area.LIVENESS,
             "No channel can confirm that the peer is down",
@@ -202,6 +213,12 @@ public enum ReasonCode {
             "A volume is not being mirrored, so an undo could not finish",
             "Check `sfo cdp show`. After `sfo cdp disable`, run `sfo cdp enable`",
             Weight.BLOCKS),
+    SPARE(
+            Area.STORAGE,
+            "This member is a [spare](storage.md#groups-of-three-or-more): the volumes are not mirrored to it",
+            "Run the command on the standby that the message names",
+            Weight.BLOCKS,
+            Weight.LOSSY),
     MIRROR_MISSING(
             Area.STORAGE,
             "A member has no replica of the volume",
@@ -300,6 +317,19 @@ public enum ReasonCode {
             Area.HOST,
             "The members' NICs for a failover interface have different MTUs",
             "Set the same MTU on every member",
+            Weight.WARNS),
+    DRILL_FAILED(
+            Area.HOST,
+            "The last [drill](drills.md) on this standby failed, or scheduled drills cannot run",
+            "Fix the cause, then run `sfo drill GROUP`",
+            Weight.WARNS),
+    DRILL_IMPOSSIBLE(
+            Area.HOST, "A drill cannot run here, now or on this kind of volume", "See the message", Weight.BLOCKS),
+    UNIT_UNUSABLE(
+            Area.HOST,
+            "One of the group's [systemd units](services.md) is not allowed, not installed, enabled at boot or already running",
+            "Run the command in the message, or fail over with `--skip unit:NAME`",
+            Weight.BLOCKS,
             Weight.WARNS),
     NIC_MISSING(
             Area.HOST,

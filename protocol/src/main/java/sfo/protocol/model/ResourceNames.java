@@ -24,6 +24,10 @@ public final class ResourceNames {
         return "service:" + service.name();
     }
 
+    public static String unit(String unit) {
+        return "unit:" + unit;
+    }
+
     public static String fileSystemCheck(Volume volume) {
         return "fsck:" + volume.name();
     }

@@ -32,6 +32,7 @@ public sealed interface GroupMessage extends PeerMessage {
      * @param leased whether the sender holds the group and passes frames only while it is confirmed
      * @param connections clients' TCP connections to the failover addresses, for a survivor to reset
      * @param leavesFor the member to which the sender is handing the group over, so that it can prepare; or empty
+     * @param autoStopped why the sender starts no more automatic failovers; or empty
      */
     record Beat(
             String from,
@@ -47,13 +48,15 @@ public sealed interface GroupMessage extends PeerMessage {
             Map<String, String> heard,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean abstains,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean leased,
-            @JsonInclude(JsonInclude.Include.NON_EMPTY) String leavesFor)
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) String leavesFor,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) String autoStopped)
             implements GroupMessage {
         public Beat {
             leavesFor = Objects.requireNonNullElse(leavesFor, "");
+            autoStopped = Objects.requireNonNullElse(autoStopped, "");
         }
 
-        /** From a sender that is not handing the group over. */
+        /** With the fields of the first release. */
         public Beat(
                 String from,
                 String group,
@@ -82,6 +85,7 @@ public sealed interface GroupMessage extends PeerMessage {
                     heard,
                     abstains,
                     leased,
+                    "",
                     "");
         }
 

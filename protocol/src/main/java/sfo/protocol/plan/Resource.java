@@ -41,7 +41,8 @@ import sfo.protocol.model.Volume;
     @JsonSubTypes.Type(value = Resource.IsolationLease.class, name = "isolation-lease"),
     @JsonSubTypes.Type(value = Resource.RaisedInterface.class, name = "raised-interface"),
     @JsonSubTypes.Type(value = Resource.OpenInterface.class, name = "open-interface"),
-    @JsonSubTypes.Type(value = Resource.AutoServices.class, name = "auto-services")
+    @JsonSubTypes.Type(value = Resource.AutoServices.class, name = "auto-services"),
+    @JsonSubTypes.Type(value = Resource.SystemdUnit.class, name = "systemd-unit")
 })
 public sealed interface Resource {
     String group();
@@ -436,6 +437,19 @@ public sealed interface Resource {
         @Override
         public String title() {
             return count(services.size(), "auto-service");
+        }
+
+        @Override
+        public String action() {
+            return "Start " + title();
+        }
+    }
+
+    /** One of the user's own systemd units runs in the group's network namespace. Its revert stops the unit. */
+    record SystemdUnit(String group, String unit) implements Resource {
+        @Override
+        public String title() {
+            return "unit " + unit;
         }
 
         @Override

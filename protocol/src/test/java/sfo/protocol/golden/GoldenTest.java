@@ -106,7 +106,12 @@ class GoldenTest {
                 .map(value -> new Object[] {name(value.getClass()), value});
         return Stream.concat(
                 first,
-                Stream.of(Stored.later(), StoredMoves.samples(), StoredRenewals.samples(), StoredDrbd.samples())
+                Stream.of(
+                                Stored.later(),
+                                StoredMoves.samples(),
+                                StoredRenewals.samples(),
+                                StoredDrbd.samples(),
+                                StoredProtection.samples())
                         .flatMap(named -> named.entrySet().stream())
                         .map(e -> new Object[] {e.getKey(), e.getValue()}));
     }

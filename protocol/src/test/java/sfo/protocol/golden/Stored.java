@@ -346,6 +346,8 @@ public final class Stored {
 
     /** Resources that the stored sample plan does not contain. */
     static List<Resource> laterResources() {
-        return List.of(new Resource.CheckedFileSystem("files", VOLUME));
+        return List.of(
+                new Resource.CheckedFileSystem("files", VOLUME),
+                new Resource.SystemdUnit("files", "postgresql@15-main.service"));
     }
 }

@@ -4,11 +4,14 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import sfo.agent.rules.definition.SkipRules;
+import sfo.agent.rules.member.AutoFailoverFlow;
 import sfo.agent.rules.readiness.FailoverOutlook;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.GroupDefinition;
@@ -76,18 +79,25 @@ public record StatusPage(
                             ? group.waiting()
                             : CLAIM_ID.matcher(group.waiting()).replaceAll("$1"));
         }
+        if (definition.members().size() > 2 && !definition.mirroredVolumes().isEmpty()) {
+            table.row("Standby", standby(group));
+        }
         if (group.state() != Views.GroupState.WITNESS) {
             table.row("Replicas", replicas(group)).row("Config backup", backups(group));
         }
-        table.row("Failover", FailoverOutlook.of(group, status.appliance(), backups))
-                .row("Serving", serving(group))
-                .row("Addresses", addresses(definition));
+        table.row("Failover", FailoverOutlook.of(group, status.appliance(), backups));
+        definition.autoFailover().ifPresent(setting -> table.row("Auto-failover", autoFailover(group)));
+        if (definition.drills().isPresent() || group.drill().isPresent()) {
+            table.row("Drill", drills(group));
+        }
+        table.row("Serving", serving(group)).row("Addresses", addresses(definition));
         resources(table, "SMB shares", shares(definition, Share.Protocol.SMB));
         resources(table, "NFS exports", shares(definition, Share.Protocol.NFS));
         resources(
                 table,
                 "iSCSI targets",
                 definition.targets().stream().map(IscsiTarget::name).toList());
+        resources(table, "Units", definition.units());
         if (verbose && !group.claim().isNone()) {
             table.row("Claim", group.claim().tag());
         }
@@ -115,7 +125,47 @@ public record StatusPage(
         return active + trouble + home;
     }
 
+    private static String standby(Views.GroupView group) {
+        GroupDefinition definition = group.definition();
+        String active = group.claim().appliance();
+        return definition.standbyOf(active).orElse("none") + "; spares: "
+                + definition.members().stream()
+                        .filter(member -> !member.equals(active) && definition.isSpare(member))
+                        .collect(Collectors.joining(", "));
+    }
+
+    private static String autoFailover(Views.GroupView group) {
+        if (group.reasons().stream().anyMatch(reason -> reason.code().equals(AutoFailoverFlow.STOPPED))) {
+            return "stopped (see below)";
+        }
+        GroupDefinition definition = group.definition();
+        return definition.maintenance().contains(group.claim().appliance())
+                        || definition.replicaHolders().stream()
+                                .allMatch(member -> member.equals(group.claim().appliance())
+                                        || definition.maintenance().contains(member))
+                ? "on, but paused: no standby is available, or the active appliance is in maintenance"
+                : "on";
+    }
+
+    private String drills(Views.GroupView group) {
+        return Stream.concat(
+                        group
+                                .drill()
+                                .map(drill -> drill.outcome().name().toLowerCase(Locale.ROOT) + " "
+                                        + Render.age(drill.started(), now) + " ago")
+                                .stream(),
+                        group
+                                .definition()
+                                .drills()
+                                .map(it -> "runs on the standby at " + it.schedule() + " (" + it.zone() + ")")
+                                .stream())
+                .collect(Collectors.joining("; "));
+    }
+
     private String replicas(Views.GroupView group) {
+        if (!group.servedHere() && group.definition().isSpare(status.appliance())) {
+            return "none on this spare";
+        }
         List<String> lines = new ArrayList<>();
         for (Volume volume : group.definition().volumes()) {
             lines.add(volume.name() + ": "

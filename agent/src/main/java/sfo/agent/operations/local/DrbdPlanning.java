@@ -116,6 +116,8 @@ final class DrbdPlanning {
     /** A line that recommends DRBD for a volume of the built-in mirror; empty unless every member could run it. */
     CompletionStage<String> recommendation(GroupDefinition group, Volume volume) {
         if (!(volume.kind() instanceof VolumeKind.BuiltIn)
+                || group.members().size() > 2
+                || group.autoFailover().isPresent()
                 || !volume.backing().values().stream().allMatch(path -> path.startsWith("/dev/"))) {
             return completedFuture("");
         }

@@ -18,7 +18,6 @@ import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.member.MemberRules;
 import sfo.agent.rules.member.OperatorRequest;
 import sfo.agent.runtime.AgentContext;
-import sfo.config.load.Settings;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Progress;
@@ -81,10 +80,7 @@ final class GroupAccess {
 
     /** The appliances for which this one has a fence device. */
     List<String> fenceable() {
-        return agent.settings().peers().stream()
-                .filter(peer -> peer.fence().isPresent())
-                .map(Settings.Peer::appliance)
-                .toList();
+        return agent.settings().fenceable();
     }
 
     String self() {

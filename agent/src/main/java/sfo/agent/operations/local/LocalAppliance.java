@@ -9,9 +9,11 @@ import java.util.stream.Stream;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.group.Services;
 import sfo.agent.operations.ApplianceOperations;
+import sfo.agent.rules.drill.DrillRules;
 import sfo.agent.rules.group.GroupViews;
 import sfo.agent.runtime.AgentContext;
 import sfo.config.load.Settings;
+import sfo.protocol.control.Drill;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.Reason;
 
@@ -59,11 +61,18 @@ final class LocalAppliance implements ApplianceOperations {
 
     private Views.GroupView view(GroupViews.Known s, List<Reason> unusable, Around around) {
         String name = s.state().definition().orElseThrow().name();
+        boolean standby = DrillRules.isStandby(s.state(), access.self());
+        Optional<Drill> drill =
+                part.host().drills().flatMap(drills -> drills.last(name)).filter(last -> standby);
         List<Reason> faults = Stream.of(
-                        access.diskFault(), unusable, around.services().wrong().getOrDefault(name, List.of()))
+                        standby ? DrillRules.findings(s.state().definition().orElseThrow(), drill) : List.<Reason>of(),
+                        access.diskFault(),
+                        unusable,
+                        around.services().wrong().getOrDefault(name, List.of()))
                 .flatMap(List::stream)
                 .toList();
-        return GroupViews.view(s, access.self(), faults, around.found().getOrDefault(name, List.of()));
+        return GroupViews.view(s, access.self(), faults, around.found().getOrDefault(name, List.of()))
+                .withDrill(drill);
     }
 
     @Override

@@ -1,19 +1,25 @@
 package sfo.agent.operations.local;
 
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.operations.GroupOperations;
 import sfo.agent.rules.definition.DefinitionRules;
+import sfo.agent.rules.definition.ProtectionRules;
 import sfo.agent.rules.member.OperatorRequest;
+import sfo.agent.rules.readiness.FenceRules;
 import sfo.agent.rules.readiness.MaintenanceRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Requests.Operator;
+import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.MacChoice;
@@ -112,5 +118,20 @@ final class LocalGroups implements GroupOperations {
     public CompletionStage<Answer> forgetPattern(String group, String pattern, Operator by) {
         return access.change(
                 group, d -> DefinitionRules.withoutPattern(d, pattern), "pattern " + pattern + " was removed", by);
+    }
+
+    @Override
+    public CompletionStage<Answer> setAutoFailover(String group, boolean on, Operator by) {
+        Optional<AutoFailover> setting =
+                Optional.of(AutoFailover.on(Instant.now())).filter(it -> on);
+        UnaryOperator<GroupDefinition> change = d -> ProtectionRules.withAutoFailover(d, setting);
+        Supplier<CompletionStage<Answer>> store = () ->
+                access.change(group, change, "automatic failover of group " + group + " is " + (on ? "on" : "off"), by);
+        return on
+                ? access.ifPossible(
+                        group,
+                        change,
+                        now -> access.prerequisites.unlessFound(change.apply(now), FenceRules.AUTO_UNSAFE, store))
+                : store.get();
     }
 }

@@ -2,18 +2,23 @@ package sfo.agent.operations.local;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import sfo.agent.operations.MoveOperations;
 import sfo.agent.rules.group.GroupViews;
+import sfo.agent.rules.group.RedundancyRules;
 import sfo.agent.rules.group.SurveyRules;
 import sfo.agent.rules.member.OperatorRequest;
 import sfo.agent.rules.readiness.MoveRules;
 import sfo.agent.runtime.AgentContext;
 import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Progress;
 import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.control.Requests.Planned;
@@ -35,6 +40,30 @@ final class LocalMoves implements MoveOperations {
     public CompletionStage<Answer> move(
             String group, String to, boolean dryRun, Operator by, Consumer<Progress> progress) {
         return submit(new Planned(group, Planned.Kind.MOVE, to, dryRun), by, progress);
+    }
+
+    @Override
+    public CompletionStage<Answer> moveReplicas(
+            String group, String to, boolean acceptLoss, Operator by, Consumer<Progress> progress) {
+        long begun = System.nanoTime();
+        return submit(
+                        new Planned(
+                                group, acceptLoss ? Planned.Kind.REPLICA_OVERWRITE : Planned.Kind.REPLICA, to, false),
+                        by,
+                        progress)
+                .thenCompose(answer -> answer.exit() == ExitCode.DONE
+                        ? redundancy(group, to, begun).thenApply(text -> Answer.done(answer.text() + ". " + text))
+                        : completedFuture(answer));
+    }
+
+    private CompletionStage<String> redundancy(String group, String standby, long begun) {
+        return access.snapshot(group)
+                .thenCompose(known -> RedundancyRules.report(
+                                known, access.self(), standby, Duration.ofNanos(System.nanoTime() - begun))
+                        .<CompletionStage<String>>map(CompletableFuture::completedFuture)
+                        .orElseGet(() -> CompletableFuture.runAsync(
+                                        () -> {}, CompletableFuture.delayedExecutor(200, TimeUnit.MILLISECONDS))
+                                .thenCompose(later -> redundancy(group, standby, begun))));
     }
 
     @Override

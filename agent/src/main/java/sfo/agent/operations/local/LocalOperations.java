@@ -8,6 +8,7 @@ import sfo.agent.operations.AlertOperations;
 import sfo.agent.operations.ApplianceOperations;
 import sfo.agent.operations.BackupOperations;
 import sfo.agent.operations.CertificateOperations;
+import sfo.agent.operations.DrillOperations;
 import sfo.agent.operations.FailoverOperations;
 import sfo.agent.operations.GroupOperations;
 import sfo.agent.operations.GrowthOperations;
@@ -20,6 +21,7 @@ import sfo.agent.operations.ServiceOperations;
 import sfo.agent.operations.ShareOperations;
 import sfo.agent.operations.TargetOperations;
 import sfo.agent.operations.TokenOperations;
+import sfo.agent.operations.UnitOperations;
 import sfo.agent.operations.UserOperations;
 import sfo.agent.operations.VolumeOperations;
 import sfo.agent.runtime.AgentContext;
@@ -41,6 +43,8 @@ public record LocalOperations(
         UserOperations users,
         TargetOperations targets,
         ServiceOperations services,
+        UnitOperations units,
+        DrillOperations drills,
         BackupOperations backups,
         MonitoringOperations monitoring,
         AlertOperations alerts,
@@ -75,6 +79,8 @@ public record LocalOperations(
                 new LocalUsers(part, access),
                 new LocalTargets(part, access),
                 services,
+                new LocalUnits(access),
+                new LocalDrills(part, access),
                 backups,
                 new LocalMonitoring(agent, part, access, health, appliance, services, backups),
                 alerts,

@@ -3,7 +3,9 @@ package sfo.agent.operations.local;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -34,6 +36,7 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Volume;
@@ -95,6 +98,12 @@ final class LocalVolumes implements VolumeOperations {
             return CompletableFuture.completedFuture(refused.get());
         }
         GroupDefinition group = s.state().definition().orElseThrow();
+        if (n.managedDrbd() && group.members().size() > 2) {
+            return CompletableFuture.completedFuture(Answer.of(
+                    ExitCode.USAGE,
+                    "--engine drbd needs a group of two members, but group " + group.name() + " has "
+                            + group.members().size() + "; use the built-in mirror"));
+        }
         if (n.managedDrbd()) {
             return drbd.plan(
                     group,
@@ -285,7 +294,7 @@ final class LocalVolumes implements VolumeOperations {
                                 + " nothing to compare. To check its disks for damage, run: "
                                 + pool.scrubCommand()));
             }
-            List<Reason> unusable = ReplicaRules.unusable(List.of(volume.get()), s.replicas());
+            List<Reason> unusable = unusable(volume.get(), s);
             if (verb == Requests.VolumeVerb.RESYNC && !unusable.isEmpty()) {
                 return CompletableFuture.completedFuture(
                         Answer.refused("Volume " + name + " cannot be mirrored. No changes were made.", unusable));
@@ -297,6 +306,12 @@ final class LocalVolumes implements VolumeOperations {
                 case RESYNC -> resync(group, volume.get());
             };
         });
+    }
+
+    private static List<Reason> unusable(Volume volume, GroupViews.Known known) {
+        Map<String, List<MirrorState>> reported = new HashMap<>(known.replicas());
+        reported.keySet().retainAll(known.state().definition().orElseThrow().replicaHolders());
+        return ReplicaRules.unusable(List.of(volume), reported);
     }
 
     /** It is mirrored in the end, whatever becomes of that. */
@@ -336,8 +351,7 @@ final class LocalVolumes implements VolumeOperations {
                                         + (state.sync() == Sync.SYNCING ? " is being resynchronized" : " is mirrored")
                                         + "; see: sfo cdp show " + group));
                             }
-                            List<Reason> reasons =
-                                    new ArrayList<>(ReplicaRules.unusable(List.of(volume), known.replicas()));
+                            List<Reason> reasons = new ArrayList<>(unusable(volume, known));
                             if (reasons.isEmpty() && !patience.left().isZero()) {
                                 return CompletableFuture.runAsync(
                                                 () -> {},

@@ -60,8 +60,10 @@ final class MemberChanges {
     private CompletionStage<Answer> carriedOut(
             GroupViews.Known s, GroupDefinition after, Requests.MembersChange c, Operator by, Consumer<Progress> news) {
         List<Volume> moving = c.in().isPresent() ? after.volumes() : List.of();
-        List<Volume> mirrored = moving.stream()
-                .filter(v -> v.kind().hasReplica() && !s.state().unmirrored().contains(v.name()))
+        boolean standbyLeaves = c.out().isPresent()
+                && c.out().equals(s.state().definition().orElseThrow().standbyOf(access.self()));
+        List<Volume> mirrored = after.mirroredVolumes().stream()
+                .filter(v -> standbyLeaves && !s.state().unmirrored().contains(v.name()))
                 .toList();
         if (!moving.isEmpty()) {
             news.accept(new Progress(

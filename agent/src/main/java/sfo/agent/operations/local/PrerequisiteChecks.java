@@ -2,10 +2,13 @@ package sfo.agent.operations.local;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import sfo.agent.rules.readiness.Prerequisites;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Views;
@@ -23,12 +26,43 @@ final class PrerequisiteChecks {
     /** Runs {@code change} unless a member lacks something that it needs. */
     CompletionStage<Answer> guard(
             GroupDefinition before, GroupDefinition after, Supplier<CompletionStage<Answer>> change) {
-        return surveyReachable(after.members()).thenCompose(surveys -> {
-            List<Reason> missing = Prerequisites.toChange(before, after, surveys);
+        return surveyReachable(List.copyOf(after.voters())).thenCompose(surveys -> {
+            Map<Boolean, List<Views.SurveyView>> isMember = surveys.stream()
+                    .collect(Collectors.partitioningBy(survey -> after.members().contains(survey.appliance())));
+            List<Reason> missing =
+                    new ArrayList<>(Prerequisites.toChange(before, after, isMember.getOrDefault(true, List.of())));
+            isMember.getOrDefault(false, List.of())
+                    .forEach(witness -> Prerequisites.toVote(after, witness).ifPresent(missing::add));
             return missing.isEmpty()
                     ? change.get()
                     : CompletableFuture.completedFuture(
                             Answer.refused("Prerequisites are missing. No changes were made.", missing));
+        });
+    }
+
+    /** Runs {@code change} if every member responds, and none reports a finding with this code for the changed group. */
+    CompletionStage<Answer> unlessFound(GroupDefinition after, String code, Supplier<CompletionStage<Answer>> change) {
+        return surveyReachable(after).thenCompose(surveys -> {
+            List<Reason> found = Stream.concat(
+                            after.members().stream()
+                                    .filter(member -> surveys.stream()
+                                            .noneMatch(
+                                                    survey -> survey.appliance().equals(member)))
+                                    .map(member -> new Reason(
+                                            "MEMBER-SILENT",
+                                            Reason.Weight.BLOCKS,
+                                            member + " is not responding",
+                                            "start the agent on " + member)),
+                            surveys.stream()
+                                    .flatMap(survey -> survey.findings().stream())
+                                    .filter(reason -> reason.code().equals(code))
+                                    .map(reason ->
+                                            new Reason(code, Reason.Weight.BLOCKS, reason.text(), reason.mend())))
+                    .toList();
+            return found.isEmpty()
+                    ? change.get()
+                    : CompletableFuture.completedFuture(
+                            Answer.refused("Not every member is ready for this change. No changes were made.", found));
         });
     }
 

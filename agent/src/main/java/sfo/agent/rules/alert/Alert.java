@@ -22,6 +22,8 @@ public record Alert(Kind kind, String subject, Severity severity, String summary
         VOLUME_FULL(0),
         BACKUP_STALE(60),
         SERVICE_FAILED(0),
+        DRILL_FAILED(0),
+        AUTO_FAILOVER_STOPPED(0),
         CERTIFICATE_EXPIRING(0),
         MONITORING_FAILED(30),
         OPERATION_ENDED(0),

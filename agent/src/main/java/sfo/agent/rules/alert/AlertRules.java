@@ -12,7 +12,9 @@ import java.util.stream.Stream;
 import sfo.agent.rules.alert.Alert.Kind;
 import sfo.agent.rules.alert.Alert.Severity;
 import sfo.agent.rules.definition.SkipRules;
+import sfo.agent.rules.drill.DrillRules;
 import sfo.agent.rules.group.GroupViews;
+import sfo.agent.rules.member.AutoFailoverFlow;
 import sfo.agent.rules.readiness.ReadinessRules;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.MirrorState;
@@ -52,7 +54,24 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
             if (group.state() != Views.GroupState.WITNESS) {
                 notServed(seen, group).ifPresent(alerts::add);
                 group.mirrors().forEach(mirror -> degraded(group, mirror).ifPresent(alerts::add));
-                if (isStandby(seen, group)) {
+                found(
+                                group,
+                                DrillRules.FAILED,
+                                Kind.DRILL_FAILED,
+                                Severity.WARNING,
+                                "a drill of group %s failed",
+                                "sfo drill")
+                        .ifPresent(alerts::add);
+                found(
+                                group,
+                                AutoFailoverFlow.STOPPED,
+                                Kind.AUTO_FAILOVER_STOPPED,
+                                Severity.CRITICAL,
+                                "automatic failover of group %s has stopped",
+                                "sfo status")
+                        .ifPresent(alerts::add);
+                if (isStandby(seen, group)
+                        && !group.definition().isSpare(seen.status().appliance())) {
                     notReady(seen, group).ifPresent(alerts::add);
                     staleBackup(seen, group).ifPresent(alerts::add);
                 }
@@ -62,6 +81,23 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
         seen.services().forEach(service -> failed(service).ifPresent(alerts::add));
         certificate(seen).ifPresent(alerts::add);
         return alerts;
+    }
+
+    /** The alert for the findings with this code, if the group's status has any. */
+    private static Optional<Alert> found(
+            Views.GroupView group, String code, Kind kind, Severity severity, String summary, String command) {
+        String name = group.definition().name();
+        return Optional.of(group.reasons().stream()
+                        .filter(reason -> reason.code().equals(code))
+                        .toList())
+                .filter(reasons -> !reasons.isEmpty())
+                .map(reasons -> new Alert(
+                        kind,
+                        name,
+                        severity,
+                        summary.replace("%s", name),
+                        explained(reasons).strip(),
+                        command + " " + name));
     }
 
     private static boolean isStandby(Observation seen, Views.GroupView group) {

@@ -28,7 +28,6 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Terms;
 import sfo.protocol.model.Volume;
-import sfo.protocol.model.VolumeKind;
 import sfo.protocol.plan.Resource;
 
 /** Validates and changes group definitions. An invalid change throws {@link Invalid}. */
@@ -212,8 +211,10 @@ public final class DefinitionRules {
                                 : "one of " + String.join(", ", d.witnesses()));
             }
         }
-        return d.towards(new Terms(
-                d.home(), d.members(), List.copyOf(witnesses), c.lease().orElse(d.lease())));
+        return ProtectionRules.checked(
+                d,
+                d.towards(new Terms(
+                        d.home(), d.members(), List.copyOf(witnesses), c.lease().orElse(d.lease()))));
     }
 
     /**
@@ -228,6 +229,7 @@ public final class DefinitionRules {
                 .forEach(witness -> silent(witness, surveys, flaws));
         for (Views.SurveyView survey : surveys) {
             older(survey, flaws);
+            Prerequisites.toVote(after, survey).ifPresent(reason -> flaws.add(withRemedy(reason)));
             if (after.members().contains(survey.appliance()) && after.lease().isPresent()) {
                 Prerequisites.missing(survey, DefinitionRules::isForLease, Reason.Weight.BLOCKS)
                         .ifPresent(reason -> flaws.add(withRemedy(reason)));
@@ -261,7 +263,9 @@ public final class DefinitionRules {
                             + c.out().orElseThrow() + " NEW; to remove the group, run: sfo group destroy " + d.name());
         }
         String home = members.contains(d.home()) ? d.home() : c.in().orElse(holder);
-        return c.in().map(in -> joined(d, c, in)).orElse(d).towards(d.terms().of(home, List.copyOf(members)));
+        GroupDefinition joined =
+                ProtectionRules.withHolders(c.in().map(in -> joined(d, c, in)).orElse(d), c);
+        return ProtectionRules.checked(d, joined.towards(d.terms().of(home, List.copyOf(members))));
     }
 
     /** The same members. The one that is rebuilt keeps its NICs and backings unless others are given. */
@@ -284,17 +288,6 @@ public final class DefinitionRules {
                     "member",
                     in,
                     "an appliance that is not a witness; first run: sfo group set " + d.name() + " --no-witness " + in);
-        }
-        String mirrored = d.volumes().stream()
-                .filter(volume -> volume.kind().hasReplica())
-                .map(Volume::name)
-                .collect(Collectors.joining(", "));
-        if (c.out().isEmpty() && !mirrored.isEmpty()) {
-            throw new Invalid(
-                    "member",
-                    in,
-                    "no additional member, because a mirrored volume supports only two; group " + d.name() + " mirrors "
-                            + mirrored);
         }
         needKnownParts(d, c);
     }
@@ -376,6 +369,11 @@ public final class DefinitionRules {
             }
         }
         surveys.forEach(survey -> older(survey, flaws));
+        surveys.stream()
+                .filter(survey -> before.members().contains(survey.appliance())
+                        || !after.members().contains(survey.appliance()))
+                .forEach(survey ->
+                        Prerequisites.toVote(after, survey).ifPresent(reason -> flaws.add(withRemedy(reason))));
         surveys.forEach(survey -> strangers(after.on(after.terms()), survey, flaws));
         return flaws;
     }
@@ -470,15 +468,6 @@ public final class DefinitionRules {
         if (d.volume(n.name()).isPresent()) {
             throw new Invalid("volume", n.name(), "a name that is not already in use in group " + d.name());
         }
-        boolean mirrored = VolumeKind.of(n.backing().values()).hasReplica();
-        if (mirrored && d.members().size() > 2) {
-            // the third would have no replica, and might be the home
-            throw new Invalid(
-                    "volume",
-                    n.name(),
-                    "a group of two members for a mirrored volume; group " + d.name() + " has "
-                            + d.members().size() + " members");
-        }
         Map<String, String> backing = new HashMap<>();
         for (String member : d.members()) {
             backing.put(member, n.backing().getOrDefault(member, ""));
@@ -494,7 +483,7 @@ public final class DefinitionRules {
     public static GroupDefinition withVolume(GroupDefinition d, Volume volume) {
         List<Volume> volumes = new ArrayList<>(d.volumes());
         volumes.add(volume);
-        return d.withVolumes(List.copyOf(volumes));
+        return ProtectionRules.checked(d, ProtectionRules.withVolumes(d, List.copyOf(volumes)));
     }
 
     /**
@@ -583,7 +572,7 @@ public final class DefinitionRules {
             throw new Invalid(
                     "volume", volume, "a volume without auto-services; first remove " + String.join(", ", services));
         }
-        return d.withVolumes(
-                d.volumes().stream().filter(v -> !v.name().equals(volume)).toList());
+        return ProtectionRules.withVolumes(
+                d, d.volumes().stream().filter(v -> !v.name().equals(volume)).toList());
     }
 }

@@ -138,7 +138,7 @@ public final class DiscoveryRules {
         }
         if (group.members().size() > 2) {
             return "group " + group.name() + " has " + group.members().size()
-                    + " members, but a mirrored volume supports only two";
+                    + " members, but only the built-in mirror supports more than two";
         }
         if (!isOnAll(name) && !self.equals(holder)) {
             return "it exists only on " + self + ", which is not the active appliance of group " + group.name();

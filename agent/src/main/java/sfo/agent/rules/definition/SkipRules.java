@@ -32,7 +32,7 @@ public final class SkipRules {
         for (String name : typed) {
             List<String> matching = all.stream()
                     .filter(full -> full.equalsIgnoreCase(name)
-                            || full.replaceFirst("^(smb|nfs|target|lun|service):", "")
+                            || full.replaceFirst("^(smb|nfs|target|lun|service|unit):", "")
                                     .equalsIgnoreCase(name))
                     .toList();
             if (matching.isEmpty()) {
@@ -58,6 +58,7 @@ public final class SkipRules {
             target.luns().forEach(lun -> names.add(ResourceNames.of(target, lun)));
         }
         group.services().forEach(service -> names.add(ResourceNames.of(service)));
+        group.units().forEach(unit -> names.add(ResourceNames.unit(unit)));
         group.volumes().stream()
                 .filter(Volume::mirrorsAsynchronously)
                 .forEach(volume -> names.add(ResourceNames.fileSystemCheck(volume)));
@@ -76,6 +77,9 @@ public final class SkipRules {
                 ? group
                 : group.withShares(ResourceNames.sharesWithout(group.shares(), skipped))
                         .withTargets(ResourceNames.targetsWithout(group.targets(), skipped))
+                        .withUnits(group.units().stream()
+                                .filter(unit -> !skipped.contains(ResourceNames.unit(unit)))
+                                .toList())
                         .withServices(group.services().stream()
                                 .filter(service -> !skipped.contains(ResourceNames.of(service)))
                                 .toList());

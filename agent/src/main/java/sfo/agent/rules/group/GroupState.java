@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import sfo.agent.rules.definition.SkipRules;
 import sfo.protocol.events.GroupEvent;
+import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 
@@ -29,6 +30,7 @@ import sfo.protocol.model.GroupDefinition;
  * @param overridden the operator's reason for claiming or changing the group by override, until it is acknowledged
  * @param unmirrored volumes for which an operator disabled mirroring while this appliance serves them
  * @param skipped resources that an operator wants left offline until the group moves
+ * @param autoStop see {@link #autoStopped}
  * @param returnsTo the appliance that gets the claim back if the open operation fails
  * @param operations ids of all sagas, oldest first
  */
@@ -50,6 +52,7 @@ public record GroupState(
         Optional<String> overridden,
         Set<String> unmirrored,
         List<String> skipped,
+        Optional<GroupEvent.AutoFailoverStopped> autoStop,
         boolean destroyed) {
     public static final GroupState EMPTY = new GroupState(
             0,
@@ -69,6 +72,7 @@ public record GroupState(
             Optional.empty(),
             Set.of(),
             List.of(),
+            Optional.empty(),
             false);
 
     /** Where events are missing before this one, a claim that was acknowledged may be among them. */
@@ -129,6 +133,8 @@ public record GroupState(
             next.unmirrored = Set.copyOf(unwanted);
         } else if (event instanceof GroupEvent.Skipped e) {
             next.skipped = e.resources();
+        } else if (event instanceof GroupEvent.AutoFailoverStopped e) {
+            next.autoStop = Optional.of(e);
         } else if (event instanceof GroupEvent.Destroyed) {
             next.serveNothing();
             next.destroyed = true;
@@ -169,6 +175,7 @@ public record GroupState(
         private Optional<String> overridden;
         private Set<String> unmirrored;
         private List<String> skipped;
+        private Optional<GroupEvent.AutoFailoverStopped> autoStop;
         private boolean destroyed;
 
         Draft(GroupState from) {
@@ -189,6 +196,7 @@ public record GroupState(
             overridden = from.overridden;
             unmirrored = from.unmirrored;
             skipped = from.skipped;
+            autoStop = from.autoStop;
             destroyed = from.destroyed;
         }
 
@@ -216,8 +224,18 @@ public record GroupState(
                     overridden,
                     unmirrored,
                     skipped,
+                    autoStop,
                     destroyed);
         }
+    }
+
+    /** Why this appliance starts no more automatic failovers; empty if it does. */
+    public String autoStopped() {
+        Optional<Instant> since =
+                definition.flatMap(GroupDefinition::autoFailover).map(AutoFailover::since);
+        return autoStop.filter(stop -> since.equals(Optional.of(stop.since())))
+                .map(GroupEvent.AutoFailoverStopped::why)
+                .orElse("");
     }
 
     public long version() {

@@ -8,6 +8,7 @@ import java.util.stream.Stream;
 import sfo.agent.rules.definition.SkipRules;
 import sfo.agent.rules.readiness.MaintenanceRules;
 import sfo.agent.rules.readiness.ReplicaRules;
+import sfo.agent.rules.readiness.SpareRules;
 import sfo.agent.rules.readiness.UndoRules;
 import sfo.agent.rules.saga.SagaState;
 import sfo.agent.rules.saga.SagaViews;
@@ -29,6 +30,7 @@ public final class GroupViews {
      * @param broken what is wrong with what is served
      * @param waiting what it waits for; empty if nothing
      * @param replicas the mirror states in the last heartbeat of each member that is heard
+     * @param notes why automatic failover would not run
      */
     public record Known(
             sfo.agent.rules.group.GroupState state,
@@ -38,7 +40,8 @@ public final class GroupViews {
             List<String> broken,
             Optional<SagaState> saga,
             String waiting,
-            Map<String, List<MirrorState>> replicas) {
+            Map<String, List<MirrorState>> replicas,
+            List<Reason> notes) {
         public Known(
                 sfo.agent.rules.group.GroupState state,
                 GroupRules.Standing standing,
@@ -47,7 +50,7 @@ public final class GroupViews {
                 List<String> broken,
                 Optional<SagaState> saga,
                 String waiting) {
-            this(state, standing, mirrors, heard, broken, saga, waiting, Map.of());
+            this(state, standing, mirrors, heard, broken, saga, waiting, Map.of(), List.of());
         }
     }
 
@@ -63,9 +66,10 @@ public final class GroupViews {
         GroupDefinition definition = k.state().definition().orElseThrow();
         boolean holds = k.standing() == GroupRules.Standing.HOLDS;
         List<Reason> reasons = new ArrayList<>(host);
+        reasons.addAll(k.notes());
         if (holds) {
             reasons.addAll(UndoRules.holderReadiness(definition, self, k.mirrors(), k.heard(), k.broken()));
-            reasons.addAll(ReplicaRules.unusable(definition.volumes(), k.replicas()));
+            reasons.addAll(SpareRules.unusable(definition, k.replicas()));
         } else {
             reasons.addAll(ReplicaRules.unusable(definition.volumes(), Map.of(self, k.mirrors())));
         }

@@ -12,6 +12,7 @@ import sfo.agent.rules.readiness.NfsHandleRules;
 import sfo.agent.rules.readiness.Prerequisites;
 import sfo.agent.rules.readiness.ReadinessRules;
 import sfo.agent.rules.readiness.ReplicaRules;
+import sfo.agent.rules.readiness.SpareRules;
 import sfo.protocol.control.Views.NicView;
 import sfo.protocol.control.Views.SurveyView;
 import sfo.protocol.model.GroupDefinition;
@@ -39,11 +40,14 @@ public final class SurveyRules {
                     // The survey covers more plugins than the assessment, and replaces its finding.
                     reasons.removeIf(reason -> reason.code().equals(Prerequisites.MISSING));
                 }
-                reasons.addAll(missing);
+                missing.forEach(
+                        reason -> reasons.add(own ? reason : SpareRules.weighed(group, survey.appliance(), reason)));
             }
             boolean takesOver = active != own;
             if (takesOver) {
-                reasons.addAll(ofSuccessor(group, survey));
+                ofSuccessor(group, survey)
+                        .forEach(reason ->
+                                reasons.add(own ? reason : SpareRules.weighed(group, survey.appliance(), reason)));
             } else {
                 survey.findings().forEach(reason -> reasons.add(notBlocking(reason)));
             }
@@ -55,12 +59,13 @@ public final class SurveyRules {
                         surveys.stream().noneMatch(survey -> survey.appliance().equals(member)))
                 .forEach(member -> reasons.add(HostRules.incomplete(member, "its agent did not respond in time")));
         if (active) {
-            reasons.addAll(ReplicaRules.unusable(group.volumes(), known.replicas()));
+            reasons.addAll(SpareRules.unusable(group, known.replicas()));
             reasons.addAll(SkipRules.reasons(group.name(), known.state().skipped()));
             group.volumes()
                     .forEach(volume ->
                             ReplicaRules.inherentLoss(group.name(), volume).ifPresent(reasons::add));
         }
+        reasons.addAll(known.notes());
         reasons.addAll(HostRules.mtus(group, surveys));
         reasons.addAll(ExposureRules.of(group));
         reasons.addAll(NfsHandleRules.warnings(group));

@@ -49,6 +49,7 @@ final class DecisionContext {
     List<MirrorState> mirrors;
     HandOver handOver;
     Optional<Operation> operation;
+    long idleSince;
     long resumeAfter;
     int resumesFailed;
     String resumeFailure;
@@ -78,6 +79,7 @@ final class DecisionContext {
         this.mirrors = memory.mirrors();
         this.handOver = memory.handOver();
         this.operation = memory.operation();
+        this.idleSince = memory.idleSince();
         this.resumeAfter = memory.resumeAfter();
         this.resumesFailed = memory.resumesFailed();
         this.resumeFailure = memory.resumeFailure();
@@ -154,6 +156,15 @@ final class DecisionContext {
     /** By what others tell, too. */
     Optional<PeerResponse> lastSign(String appliance) {
         return PeerResponse.last(Stream.concat(lastWord(appliance).stream(), Stream.ofNullable(told.get(appliance))));
+    }
+
+    /** When news of the appliance last arrived, directly or through a voter, by the monotonic clock. */
+    Optional<Long> lastNews(String appliance) {
+        return Stream.concat(
+                        lastWord(appliance).map(PeerResponse::nanos).stream(),
+                        Stream.ofNullable(told.get(appliance))
+                                .map(sign -> sign.nanos() + PeerMessageRules.TOLD_LATE.toNanos()))
+                .max((x, y) -> Long.signum(x - y));
     }
 
     boolean isHeardElsewhere(String appliance) {
@@ -332,6 +343,7 @@ final class DecisionContext {
 
     /** Answers the wish that is under way, if any. */
     void finish(Answer answer) {
+        AutoFailoverFlow.finishing(this, answer);
         operation.ifPresent(o -> reply(o.wish(), answer));
         operation = Optional.empty();
     }
@@ -368,6 +380,7 @@ final class DecisionContext {
                 mirrors,
                 handOver,
                 operation,
+                idleSince,
                 resumeAfter,
                 resumesFailed,
                 resumeFailure,

@@ -16,6 +16,8 @@ import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.readiness.CheckVerdict;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.rules.readiness.ReadinessRules;
+import sfo.agent.rules.readiness.ReplicaRules;
+import sfo.agent.rules.readiness.SpareRules;
 import sfo.agent.rules.readiness.UndoRules;
 import sfo.agent.rules.saga.Planner;
 import sfo.agent.rules.saga.SagaViews;
@@ -57,7 +59,7 @@ final class FailoverFlow {
     /** A holder says what it can tell of the others, and what would go wrong on itself when it comes back one day. */
     private static Answer checked(DecisionContext t, Assessment a) {
         if (!t.holds()) {
-            List<Reason> against = new ArrayList<>(a.reasons());
+            List<Reason> against = findings(t, a);
             if (FencingFlow.device(t, a.from()).isEmpty()) {
                 against.addAll(LeaseRenewal.against(t)); // one that is switched off first needs no lease
             }
@@ -157,6 +159,13 @@ final class FailoverFlow {
                             Weight.BLOCKS,
                             "the active appliance is " + held.appliance() + " (claim " + held.tag() + ")",
                             "run: sfo failover " + t.me.group() + " --from " + held.appliance()))));
+        } else if (spare(t, t.definition(), from)
+                .filter(reason -> reason.weight() == Weight.BLOCKS)
+                .isPresent()) {
+            t.finish(Answer.refused(
+                    "cannot fail over " + t.me.group() + " to " + t.me.self()
+                            + ", which is a spare. No changes were made.",
+                    spare(t, t.definition(), from).stream().toList()));
         } else if (f.request().fence() && FencingFlow.device(t, from).isEmpty()) {
             t.finish(FencingFlow.none(from));
         } else {
@@ -184,6 +193,21 @@ final class FailoverFlow {
                     next,
                     PROOF_ASKS);
         }
+    }
+
+    /** The assessment's findings, with those that depend on the other members' heartbeats. */
+    private static List<Reason> findings(DecisionContext t, Assessment a) {
+        List<Reason> found = new ArrayList<>(a.reasons());
+        boolean missedHeartbeat =
+                !t.lastNews(a.from()).equals(t.lastWord(a.from()).map(PeerResponse::nanos));
+        if (missedHeartbeat && found.stream().noneMatch(reason -> reason.code().equals("MIRROR-BEHIND"))) {
+            ReplicaRules.superseded(a.group(), t.state().claim(), t.mirrors).ifPresent(found::add);
+        }
+        return new ArrayList<>(SpareRules.with(spare(t, a.group(), a.from()), found));
+    }
+
+    private static Optional<Reason> spare(DecisionContext t, GroupDefinition group, String from) {
+        return t.named() ? Optional.empty() : SpareRules.against(group, t.me.self(), from, t.mirrors, t.beats);
     }
 
     /** Whether another appliance than {@code from} is known to hold the group. */
@@ -225,7 +249,7 @@ final class FailoverFlow {
             t.finish(anotherFirst(t));
             return;
         }
-        List<Reason> found = new ArrayList<>(a.reasons());
+        List<Reason> found = findings(t, a);
         if (!FencingFlow.isOff(t)) {
             found.addAll(LeaseRenewal.against(t));
         }
@@ -252,6 +276,10 @@ final class FailoverFlow {
                                             + request.plan().get() + ")")
                             + " To review the plan, run: sfo plan " + t.me.group(),
                     List.of()));
+            return;
+        }
+        if (AutoFailoverFlow.isCalledOff(t, a)) {
+            t.finish(Answer.refused(refusal(a, "maintenance began or automatic failover was turned off"), List.of()));
             return;
         }
         boolean fences = FencingFlow.isDue(t, a.from());
@@ -487,7 +515,14 @@ final class FailoverFlow {
             t.finish(sign ? justHeard(a) : changedMeanwhile(t, a));
             return;
         }
+        Optional<Reason> late = AutoFailoverFlow.tooLate(t, a);
+        if (late.isPresent()) {
+            voting(t).ifPresent(s -> giveBack(t, s, "the automatic failover came too late"));
+            t.finish(Answer.refused(refusal(a, "writes may be missing"), List.of(late.get())));
+            return;
+        }
         takeOver(t, a.group());
+        AutoFailoverFlow.claiming(t);
         // what it said last is what it said when it was alive
         t.beats.remove(a.from());
         Optional<String> override = f.request().override();

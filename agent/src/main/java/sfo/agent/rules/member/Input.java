@@ -24,6 +24,9 @@ public sealed interface Input {
     /** Each second. */
     record Tick() implements Input {}
 
+    /** After {@link MemberEffect.WakeIn}. */
+    record Wake() implements Input {}
+
     record Wanted(String wish, OperatorRequest what) implements Input {}
 
     /** Whether a volume is to be mirrored. */

@@ -93,6 +93,12 @@ public sealed interface MemberEffect {
     /** Begins or ends a volume's mirror. */
     record KeepMirror(String wish, Volume volume, boolean wanted) implements MemberEffect {}
 
+    /** Ends a volume's mirror if it still uses this link, even if writes are waiting for it. */
+    record DropMirror(Volume volume, String link) implements MemberEffect {}
+
+    /** {@link Input.Wake} follows after this time, unless another of these replaces it. */
+    record WakeIn(long millis) implements MemberEffect {}
+
     /** {@link Input.Connected} answers. */
     record LookWhoIsConnected() implements MemberEffect {}
 

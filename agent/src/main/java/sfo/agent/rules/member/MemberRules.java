@@ -47,6 +47,10 @@ public final class MemberRules {
             PeerMessageRules.heard(t, in.message());
         } else if (input instanceof Input.Tick) {
             tick(t);
+        } else if (input instanceof Input.Wake) {
+            FailoverFlow.proposeAgain(t);
+            waiting(t);
+            AutoFailoverFlow.wakeSoon(t);
         } else if (input instanceof Input.Wanted in) {
             wanted(t, in.wish(), in.what());
         } else if (input instanceof Input.MirrorWanted in) {
@@ -225,6 +229,8 @@ public final class MemberRules {
             Forwarding.begin(t, wish, p);
         } else if (p.isMove()) {
             MoveFlow.begin(t, wish, p);
+        } else if (p.movesReplicas()) {
+            StandbyChange.requested(t, p.request().appliance());
         } else {
             PlacementChange.make(t, p);
         }
@@ -250,16 +256,22 @@ public final class MemberRules {
         ServiceMonitor.tick(t);
         MirrorSwitch.end(t);
         Forwarding.tick(t);
+        StandbyChange.tick(t);
+        AutoFailoverFlow.consider(t);
         waiting(t);
     }
 
     /** Whatever the operation under way waits for may have come, or be late. */
     private static void waiting(DecisionContext t) {
+        StandbyChange.proceed(t);
         t.operation.ifPresent(o -> {
             if (o.stage() instanceof Stage.Collecting s) {
                 DefinitionChange.collecting(t, s);
             } else if (o.stage() instanceof Stage.Confirming s) {
                 ResumeFlow.confirming(t, s);
+            } else if (o.stage() instanceof Stage.Delayed && !AutoFailoverFlow.delaysResume(t)) {
+                t.stage(new Stage.Begun());
+                t.act(new MemberEffect.AskClaims(o.wish(), t.others()));
             } else if (o.stage() instanceof Stage.Outwaiting s && o.what() instanceof OperatorRequest.Failover f) {
                 FailoverFlow.outwaiting(t, f, s);
             } else if (o.stage() instanceof Stage.Voting s) {
@@ -350,9 +362,11 @@ public final class MemberRules {
         if (kind == SagaEvent.Kind.RESUME && saga.undo().isEmpty()) {
             ResumeFlow.ended(t, done, saga.why());
         }
-        // The active appliance answers a forwarded move, once it knows the outcome too.
+        // The active appliance answers a forwarded move, once it knows the outcome too. It cannot know that of a stuck
+        // saga.
+        boolean stuck = saga.ended().orElseThrow().outcome() == Outcome.NEEDS_ATTENTION;
         t.operation
-                .filter(o -> o.is(id) && !(o.stage() instanceof Stage.Forwarded))
+                .filter(o -> o.is(id) && (stuck || !(o.stage() instanceof Stage.Forwarded)))
                 .ifPresent(o -> {
                     if (o.what() instanceof OperatorRequest.Destroy) {
                         t.store(n -> new GroupEvent.Destroyed(n, t.now.wall()));

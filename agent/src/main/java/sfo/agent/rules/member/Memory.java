@@ -19,6 +19,7 @@ import sfo.protocol.peer.GroupMessage.Beat;
  * @param said by appliance, its mirror states when it last served; a primary that becomes standalone reports that while
  *     it can
  * @param mirrors the state of this appliance's replica of each volume
+ * @param idleSince when the agent started or last stopped serving the group, by the monotonic clock
  * @param resumeAfter the earliest time of an automatic resume, by the monotonic clock
  * @param resumesFailed the number of consecutive failed resumes
  * @param resumeFailure why the last resume failed; empty if it did not
@@ -42,6 +43,7 @@ public record Memory(
         List<MirrorState> mirrors,
         HandOver handOver,
         Optional<Operation> operation,
+        long idleSince,
         long resumeAfter,
         int resumesFailed,
         String resumeFailure,
@@ -64,6 +66,7 @@ public record Memory(
                 List.of(),
                 HandOver.none(nanos),
                 Optional.empty(),
+                nanos,
                 nanos,
                 0,
                 "",

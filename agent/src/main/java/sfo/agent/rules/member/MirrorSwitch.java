@@ -53,21 +53,23 @@ final class MirrorSwitch {
 
     /** What others are told of this appliance's sides: one whose mirror is about to end is alone already. */
     static List<MirrorState> told(DecisionContext t) {
-        return t.state().unmirrored().isEmpty()
+        boolean all = StandbyChange.isUnderWay(t);
+        return t.state().unmirrored().isEmpty() && !all
                 ? t.mirrors
                 : t.mirrors.stream()
-                        .map(side -> works(side) && t.state().unmirrored().contains(side.volume())
-                                ? new MirrorState(
-                                        side.group(),
-                                        side.volume(),
-                                        side.role(),
-                                        side.claim(),
-                                        Sync.SOLO,
-                                        Optional.of(t.now.wall()),
-                                        side.bytesBehind(),
-                                        side.link(),
-                                        side.detail())
-                                : side)
+                        .map(side ->
+                                works(side) && (all || t.state().unmirrored().contains(side.volume()))
+                                        ? new MirrorState(
+                                                side.group(),
+                                                side.volume(),
+                                                side.role(),
+                                                side.claim(),
+                                                Sync.SOLO,
+                                                Optional.of(t.now.wall()),
+                                                side.bytesBehind(),
+                                                side.link(),
+                                                side.detail())
+                                        : side)
                         .toList();
     }
 }

@@ -56,6 +56,9 @@ public record Operation(
          */
         record Mirroring(String to, long movedAt, List<MirrorState> home) implements Stage {}
 
+        /** the end of the write hold, before a resume; see {@link AutoFailoverFlow#delaysResume} */
+        record Delayed() implements Stage {}
+
         /** another member to confirm that what was to go to another appliance is still held here */
         record Confirming(String why) implements Stage {}
 
@@ -65,6 +68,12 @@ public record Operation(
          * @param heardAt when it last reported on the request, by the monotonic clock
          */
         record Forwarded(String to, long heardAt) implements Stage {}
+
+        /** the new standby {@code to} to hear that its copy is out of date */
+        record Announcing(String to) implements Stage {}
+
+        /** a majority to store the new standby, and the mirrors on {@code links} to end */
+        record Switching(String to, List<String> links) implements Stage {}
 
         /** what is served here to be taken down, and served again then */
         record TakingDown() implements Stage {}

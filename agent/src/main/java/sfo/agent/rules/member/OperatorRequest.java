@@ -34,14 +34,22 @@ public sealed interface OperatorRequest {
 
     record Undo(Requests.Undo request, Operator by) implements OperatorRequest {}
 
-    /** A move, an adoption or a change of the maintenance list. A standby forwards it to the active appliance. */
+    /** A move, an adoption, or a change of the standby or the maintenance list. A standby forwards it to the active appliance. */
     record Planned(Requests.Planned request, Operator by) implements OperatorRequest {
         boolean isMove() {
             return request.kind() == Requests.Planned.Kind.MOVE;
         }
 
+        boolean movesReplicas() {
+            return request.kind() == Requests.Planned.Kind.REPLICA
+                    || request.kind() == Requests.Planned.Kind.REPLICA_OVERWRITE;
+        }
+
         @Override
         public String word() {
+            if (movesReplicas()) {
+                return "replica move";
+            }
             return request.kind().name().toLowerCase(Locale.ROOT).replace('_', ' ');
         }
     }

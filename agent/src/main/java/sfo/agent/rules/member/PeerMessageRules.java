@@ -33,7 +33,7 @@ final class PeerMessageRules {
     private static final Duration GIVES_ITSELF_AWAY = Duration.ofSeconds(10);
 
     /** What another member newly tells of one it had heard no longer ago than this. */
-    private static final Duration TOLD_LATE = Duration.ofSeconds(3);
+    static final Duration TOLD_LATE = Duration.ofSeconds(3);
 
     private PeerMessageRules() {}
 
@@ -145,6 +145,8 @@ final class PeerMessageRules {
         LeaseRenewal.renew(t);
         QuorumChange.end(t);
         MirrorSwitch.end(t);
+        StandbyChange.proceed(t);
+        AutoFailoverFlow.consider(t);
         if (t.state().abstains()
                 && t.others().stream().allMatch(other -> fresh(t, other).isPresent())) {
             allHeard(t);
@@ -434,6 +436,7 @@ final class PeerMessageRules {
                 Map.copyOf(marks),
                 t.state().abstains() || !LeaseRenewal.confirms(t),
                 serving && LeaseRenewal.tellsBound(t),
-                UndoFlow.destination(t));
+                UndoFlow.destination(t),
+                AutoFailoverFlow.stopped(t.state()));
     }
 }

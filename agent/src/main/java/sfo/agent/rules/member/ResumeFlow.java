@@ -41,6 +41,9 @@ final class ResumeFlow {
         if ((undo.isEmpty() && !free) || t.state().openOperation().isPresent() || !t.named() || t.holds()) {
             return;
         }
+        if (AutoFailoverFlow.delaysResume(t)) {
+            return;
+        }
         if (LeaseRenewal.binds(t) && met(t) > t.state().claim().generation()) {
             // the volumes have met what was offered to another one: who may take over has to know the claim above that
             // first
@@ -62,11 +65,13 @@ final class ResumeFlow {
     }
 
     static void confirming(DecisionContext t, Operation.Stage.Confirming undo) {
-        if (t.isPast(t.operation.orElseThrow().asks() + CONFIRMED.toNanos())) {
+        Duration limit = CONFIRMED.plus(AutoFailoverFlow.hold(t));
+        if (t.isPast(t.operation.orElseThrow().asks() + limit.toNanos())) {
             t.finish(Answer.of(
                     ExitCode.NEEDS_ATTENTION,
                     "the " + t.operation.orElseThrow().what().word() + " failed: " + undo.why()
-                            + ". Because of the lease, " + t.me.self()
+                            + ". Because of " + (LeaseRenewal.binds(t) ? "the lease, " : "automatic failover, ")
+                            + t.me.self()
                             + " does not serve group " + t.me.group()
                             + " until another member confirms its claim. To check the members, run: sfo members; if all other members are down, run: sfo resume "
                             + t.me.group()));
@@ -134,6 +139,8 @@ final class ResumeFlow {
                     reasons));
         } else if (t.state().openOperation().isPresent() || !t.named()) {
             t.finish(MemberRules.wrongAppliance(t, "resume"));
+        } else if (AutoFailoverFlow.delaysResume(t)) {
+            t.stage(new Operation.Stage.Delayed());
         } else {
             aboveItsVolumes(t, "resumed by " + r.by().user());
             if (LeaseRenewal.lease(t).isPresent() || t.state().abstains()) {
@@ -174,7 +181,7 @@ final class ResumeFlow {
         if (!saga.isOf(t.me.boot())) {
             return; // whoever booted since serves when that is confirmed, not before
         }
-        if (LeaseRenewal.binds(t)) {
+        if (LeaseRenewal.binds(t) || AutoFailoverFlow.delaysResume(t)) {
             // whoever waits for its lease knows of the former claim alone, and may have taken over by now
             t.operation = t.operation.map(o -> o.anew(t.now, new Operation.Stage.Confirming(why)));
             return;
@@ -244,6 +251,9 @@ final class ResumeFlow {
 
     static void sagaEnded(DecisionContext t, String id, SagaState saga) {
         Outcome outcome = saga.ended().orElseThrow().outcome();
+        if (outcome != Outcome.DONE) {
+            t.idleSince = t.now.nanos();
+        }
         if (!t.state().openOperation().equals(Optional.of(id))) {
             if (outcome == Outcome.UNDONE && t.state().servingSaga().equals(Optional.of(id))) {
                 // a higher claim that was heard while it ended well turned it back
@@ -254,13 +264,18 @@ final class ResumeFlow {
         SagaEvent.Opened opened = saga.opened().orElseThrow();
         boolean served = t.state().servingSaga().isPresent();
         if (outcome == Outcome.DONE) {
-            if (opened.kind() == SagaEvent.Kind.FAILOVER
-                    && !t.state().servingSaga().equals(Optional.of(id))) {
+            boolean tookOver = opened.kind() == SagaEvent.Kind.FAILOVER
+                    && !t.state().servingSaga().equals(Optional.of(id));
+            if (tookOver) {
                 // not where it tells that an undo did not come about: the other one is back
                 t.act(new MemberEffect.Down(saga.plan().from()));
             }
             // of the boot that it was made in: told again after a reboot, it holds no more
             t.store(n -> new GroupEvent.Serving(n, id, opened.boot(), t.now.wall()));
+            if (tookOver) {
+                StandbyChange.afterFailover(t);
+                AutoFailoverFlow.tookOver(t, opened);
+            }
         } else if (outcome == Outcome.UNDONE) {
             undone(t, saga);
         }

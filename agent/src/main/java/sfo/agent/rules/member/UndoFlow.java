@@ -60,12 +60,19 @@ final class UndoFlow {
         } else if (dryRun) {
             t.operation = Optional.empty();
             FailoverFlow.showPlan(t, wish, new OperatorRequest.ShowPlan(true));
+        } else if (StandbyChange.isNeeded(t, to)) {
+            StandbyChange.begin(t, to);
         } else {
-            if (acceptsLoss(t)) {
-                t.act(new MemberEffect.AcceptLoss(true));
-            }
-            mirroring(t, new Operation.Stage.Mirroring(to, t.now.nanos(), List.of()));
+            resync(t, to);
         }
+    }
+
+    /** Waits until {@code to}, which is the standby, has every write. */
+    static void resync(DecisionContext t, String to) {
+        if (acceptsLoss(t)) {
+            t.act(new MemberEffect.AcceptLoss(true));
+        }
+        mirroring(t, new Operation.Stage.Mirroring(to, t.now.nanos(), List.of()));
     }
 
     /** The member for which this appliance is releasing the group; empty if it is not. */

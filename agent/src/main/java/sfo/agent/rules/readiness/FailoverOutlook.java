@@ -36,6 +36,13 @@ public final class FailoverOutlook {
         if (group.claim().isNone() || (active.equals(self) && !group.servedHere())) {
             return "unknown while the group is not served";
         }
+        if (!active.equals(self) && group.definition().isSpare(self)) {
+            return "not to this spare"
+                    + group.definition()
+                            .standbyOf(active)
+                            .map(standby -> "; the standby is " + standby)
+                            .orElse("");
+        }
         String blockers = group.reasons().stream()
                 .filter(reason -> reason.weight() == Reason.Weight.BLOCKS)
                 .map(Reason::code)
@@ -52,7 +59,7 @@ public final class FailoverOutlook {
                 return "not ready: the replica of " + volume.name() + " is not usable";
             }
         }
-        List<String> standbys = group.definition().members().stream()
+        List<String> standbys = group.definition().replicaHolders().stream()
                 .filter(member -> group.servedHere() ? !member.equals(self) : member.equals(self))
                 .toList();
         boolean backedUp = backups.orElse(List.of()).stream()

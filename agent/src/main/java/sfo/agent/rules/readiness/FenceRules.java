@@ -3,6 +3,7 @@ package sfo.agent.rules.readiness;
 import java.util.List;
 import java.util.Optional;
 import sfo.protocol.control.Views.EvidenceView;
+import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 
@@ -11,11 +12,34 @@ public final class FenceRules {
     private static final List<String> DOUBTS = List.of("DEATH-UNPROVED", "LEASE-UNKNOWN", "DISK-UNGUARDED");
     private static final List<String> LIFE = List.of("PEER-ALIVE", "ADDRESS-ANSWERS");
 
+    public static final String AUTO_UNSAFE = "AUTO-FAILOVER-UNSAFE";
+
     private FenceRules() {}
 
     /** Whether it is about the death of an appliance: what a written word of the operator can set aside, and nothing else. */
     static boolean isOfDeath(Reason reason) {
         return DOUBTS.contains(reason.code()) || LIFE.contains(reason.code());
+    }
+
+    /**
+     * Without a lease, automatic failover needs a fence device for every other member.
+     *
+     * @param fenceable the appliances that {@code self} can power off
+     */
+    public static List<Reason> forAutoFailover(GroupDefinition group, String self, List<String> fenceable) {
+        return group.members().stream()
+                .filter(member -> group.autoFailover().isPresent()
+                        && group.lease().isEmpty()
+                        && group.members().contains(self))
+                .filter(member -> !member.equals(self) && !fenceable.contains(member))
+                .map(member -> new Reason(
+                        AUTO_UNSAFE,
+                        Reason.Weight.WARNS,
+                        self + " cannot fail over from " + member + " automatically: the group has no lease, and "
+                                + self + " has no fence device for " + member,
+                        "add the device to the settings of " + self + ", or run: sfo group set " + group.name()
+                                + " --lease 4"))
+                .toList();
     }
 
     /** @param off whether the device said so when it was asked */

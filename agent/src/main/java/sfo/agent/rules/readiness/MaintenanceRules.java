@@ -42,12 +42,12 @@ public final class MaintenanceRules {
                 "when the work is finished, run: sfo maintenance off " + member);
     }
 
-    /** Where the group may go when {@code leaving} enters maintenance: the home first, then in the order of the members. */
+    /** Where the group may go when {@code leaving} enters maintenance: spares last, the home first, then in the order of the members. */
     public static List<String> destinations(GroupDefinition group, String leaving) {
         return group.members().stream()
                 .filter(member ->
                         !member.equals(leaving) && !group.maintenance().contains(member))
-                .sorted(Comparator.comparing(member -> !member.equals(group.home())))
+                .sorted(Comparator.comparing(group::isSpare).thenComparing(member -> !member.equals(group.home())))
                 .toList();
     }
 
@@ -62,7 +62,7 @@ public final class MaintenanceRules {
                     "first add a witness or remove the lease; see: sfo group set -h"));
         }
         for (Volume volume : group.volumes()) {
-            if (volume.kind().hasReplica() && volume.onLinkLoss() == Volume.LinkLoss.BLOCK) {
+            if (volume.kind().hasReplica() && !group.isSpare(member) && volume.onLinkLoss() == Volume.LinkLoss.BLOCK) {
                 String name = group.name() + "/" + volume.name();
                 reasons.add(new Reason(
                         "MAINTENANCE-OUTAGE",

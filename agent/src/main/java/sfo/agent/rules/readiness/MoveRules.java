@@ -2,6 +2,7 @@ package sfo.agent.rules.readiness;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Views.MemberView;
@@ -29,6 +30,21 @@ public final class MoveRules {
                     "on " + to + ", run: sfo status " + group));
         }
         return UndoRules.mayReturn(to, beat, group);
+    }
+
+    /** Why the volumes cannot be mirrored to {@code to}. */
+    public static List<Reason> mayHoldReplicas(GroupDefinition group, String to, Optional<Beat> beat) {
+        if (beat.isEmpty()) {
+            return List.of(new Reason(
+                    "DESTINATION-SILENT", Weight.BLOCKS, to + " is not responding", "start " + to + " and its agent"));
+        }
+        String overwrite = "to discard those writes (they are saved as a split-brain copy), run: sfo group set "
+                + group.name() + " --replica " + to + " --accept-loss";
+        return Stream.concat(MaintenanceRules.barred(group, to).stream(), mayReceive(to, beat, group.name()).stream())
+                .map(reason -> reason.weight() == Weight.LOSSY
+                        ? new Reason(reason.code(), reason.weight(), reason.text(), overwrite)
+                        : reason)
+                .toList();
     }
 
     public static Reason destinationSilent(String to, String group) {

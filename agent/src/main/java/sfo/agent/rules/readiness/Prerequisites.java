@@ -1,7 +1,9 @@
 package sfo.agent.rules.readiness;
 
+import java.util.EnumMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -66,6 +68,7 @@ public final class Prerequisites {
             case "IscsiServer" ->
                 !group.targets().isEmpty() && !group.byKernel().contains(KernelServer.ISCSI);
             case "AnsweringTargets" -> !group.targets().isEmpty();
+            case "SystemdUnit" -> !group.units().isEmpty();
             case "AutoServices" -> !group.services().isEmpty();
             case AutoService.COPYING -> group.services().stream().anyMatch(Prerequisites::usesRsync);
             default -> hasVolume(group, v -> v.kind().plugins().contains(plugin));
@@ -108,6 +111,25 @@ public final class Prerequisites {
                 .toList();
     }
 
+    /** Every voter stores the definition and passes it on, so none may drop the fields that it does not know. */
+    public static Optional<Reason> toVote(GroupDefinition group, SurveyView survey) {
+        return unknownFields(group, survey).map(what -> olderRelease(survey, what, Weight.BLOCKS));
+    }
+
+    private static Optional<String> unknownFields(GroupDefinition group, SurveyView survey) {
+        Map<Feature, String> used = new EnumMap<>(Feature.class);
+        if (group.members().size() > 2 && !group.mirroredVolumes().isEmpty()) {
+            used.put(Feature.SPARES, "mirrored volumes in a group of three or more");
+        }
+        group.autoFailover().ifPresent(on -> used.put(Feature.AUTO_FAILOVER, "automatic failover"));
+        group.drills().ifPresent(schedule -> used.put(Feature.DRILLS, "scheduled drills"));
+        group.units().forEach(unit -> used.put(Feature.UNITS, "the systemd units of a group"));
+        return used.entrySet().stream()
+                .filter(feature -> !survey.supports(feature.getKey()))
+                .map(Map.Entry::getValue)
+                .findFirst();
+    }
+
     private static <T> List<T> added(List<T> before, List<T> after) {
         Set<T> known = Set.copyOf(before);
         return after.stream().filter(resource -> !known.contains(resource)).toList();
@@ -140,11 +162,16 @@ public final class Prerequisites {
 
     private static Optional<Reason> olderRelease(GroupDefinition group, SurveyView survey, Weight weight) {
         return unsupported(group, survey)
-                .map(what -> new Reason(
-                        UPGRADE_NEEDED,
-                        weight,
-                        "the agent on " + survey.appliance() + " is an older release that rejects " + what,
-                        "upgrade the agent on " + survey.appliance()));
+                .or(() -> unknownFields(group, survey))
+                .map(what -> olderRelease(survey, what, weight));
+    }
+
+    private static Reason olderRelease(SurveyView survey, String what, Weight weight) {
+        return new Reason(
+                UPGRADE_NEEDED,
+                weight,
+                "the agent on " + survey.appliance() + " is an older release that rejects " + what,
+                "upgrade the agent on " + survey.appliance());
     }
 
     private static Optional<String> unsupported(GroupDefinition group, SurveyView survey) {

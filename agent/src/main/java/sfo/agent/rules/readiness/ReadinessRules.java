@@ -144,6 +144,13 @@ public final class ReadinessRules {
         if (!volume.kind().hasReplica() && state.sync() != Sync.FAILED && !ReplicaRules.isMissing(state)) {
             return List.of(); // one disk, which is never behind
         }
+        boolean ofAnother =
+                !List.of(in.from(), in.self()).contains(state.claim().appliance());
+        if (!in.group().replicas().isEmpty()
+                && ofAnother
+                && List.of(Sync.REPLICATING, Sync.LOST, Sync.CLEAN).contains(state.sync())) {
+            return List.of(wentOn(in, volume, state)); // It is from before that appliance became active.
+        }
         boolean bySnapshots = volume.bySnapshots();
         return switch (state.sync()) {
             case REPLICATING -> bySnapshots ? olderThanLost(in, volume, state) : unnoticed(in, volume);

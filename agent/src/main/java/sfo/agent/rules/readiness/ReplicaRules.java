@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Reason;
@@ -23,8 +24,8 @@ public final class ReplicaRules {
      */
     public static List<String> unconfirmed(
             GroupDefinition group, String self, MirrorState primary, Map<String, List<MirrorState>> reported) {
-        return group.members().stream()
-                .filter(member -> !member.equals(self))
+        return group.volume(primary.volume()).stream()
+                .flatMap(volume -> group.peersOf(self, volume).stream())
                 .filter(member -> reported.getOrDefault(member, List.of()).stream()
                         .noneMatch(replica -> confirms(replica, primary)))
                 .toList();
@@ -69,6 +70,25 @@ public final class ReplicaRules {
                                         .anyMatch(volume -> volume.name().equals(replica.volume())))
                                 .flatMap(replica -> unusable(member.getKey(), replica).stream()))
                         .toList();
+    }
+
+    /**
+     * For a standby that missed the active appliance's last heartbeat. After a failed handover, that appliance serves under a
+     * new claim without its mirror, and the heartbeat may have said so.
+     */
+    public static Optional<Reason> superseded(GroupDefinition group, Claim claim, List<MirrorState> own) {
+        return own.stream()
+                .filter(state -> claim.outranks(state.claim())
+                        && group.volume(state.volume())
+                                .filter(volume -> volume.kind().hasReplica())
+                                .isPresent())
+                .findFirst()
+                .map(state -> new Reason(
+                        "MIRROR-BEHIND",
+                        Weight.LOSSY,
+                        "the local replica of volume " + state.volume() + " is older than claim " + claim.tag()
+                                + ", under which " + claim.appliance() + " may have served alone",
+                        "to fail over with the local data, run: sfo failover " + group.name() + " --accept-loss"));
     }
 
     static String rebuildHint(String group, String member) {

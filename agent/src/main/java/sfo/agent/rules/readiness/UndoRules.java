@@ -137,11 +137,20 @@ public final class UndoRules {
         }
         for (String member : group.members()) {
             if (!member.equals(self) && !heard.contains(member)) {
-                reasons.add(new Reason(
-                        "MEMBER-SILENT",
-                        Weight.BLOCKS,
-                        "appliance " + member + " is not responding",
-                        "if its agent is stopped, on " + member + ", run: systemctl start sfo-agent"));
+                boolean replaceable =
+                        group.members().size() > 2 && group.standbyOf(self).equals(Optional.of(member));
+                reasons.add(SpareRules.weighed(
+                        group,
+                        member,
+                        new Reason(
+                                "MEMBER-SILENT",
+                                Weight.BLOCKS,
+                                "appliance " + member + " is not responding",
+                                "if its agent is stopped, on " + member + ", run: systemctl start sfo-agent"
+                                        + (replaceable
+                                                ? "; to mirror to a spare instead, run: sfo group set " + group.name()
+                                                        + " --replica APPLIANCE"
+                                                : ""))));
             }
         }
         for (String witness : group.witnesses()) {

@@ -104,7 +104,7 @@ public final class Planner {
         }
         List<String> base = join(mounted, closed);
         List<String> served = servers(in, base, steps);
-        List<String> ready = join(free, served.isEmpty() ? base : served);
+        List<String> ready = join(join(free, served.isEmpty() ? base : served), units(in, base, steps));
         List<String> raised = new ArrayList<>();
         for (FailoverInterface slot : in.group().interfaces()) {
             Resource wire = new Resource.RaisedInterface(group, made(in, slot), in.appliance());
@@ -237,6 +237,22 @@ public final class Planner {
             answering.add(add(steps, "verify.iscsi", Phase.VERIFY, asked, List.of(started), 30_000));
         }
         return answering;
+    }
+
+    /** Adds the user's units, each after the one before; the id of the last. */
+    private static List<String> units(Input in, List<String> base, List<Step> steps) {
+        List<String> last = List.of();
+        for (String unit : in.group().units()) {
+            // systemd's default limit for a start or stop is 90 s.
+            last = List.of(add(
+                    steps,
+                    "servers.unit." + unit,
+                    Phase.SERVERS,
+                    new Resource.SystemdUnit(in.group().name(), unit),
+                    join(base, last),
+                    120_000));
+        }
+        return last;
     }
 
     /** The folder where the servers of a group that has volumes keep what has to travel. */

@@ -63,10 +63,6 @@ class DefinitionRulesTest {
                 "interface \"fo9\"",
                 "fo0");
         refused(() -> made(GROUP, volume("tank", Map.of())), "volume \"tank\"", "in use in group files");
-        refused(
-                () -> made(Sample.members("a", "b", "c"), volume("pool", Map.of())),
-                "volume \"pool\"",
-                "files has 3 members");
         String lun = Volume.SHARED + "/dev/disk/by-id/lun";
         assertThat(made(Sample.members("a", "b", "c"), volume("pool", Map.of("a", lun, "b", lun, "c", lun)))
                         .shared())

@@ -109,7 +109,6 @@ class MembersTest {
         assertRefused(() -> change(BARE, "z", ""), "member", "z", "one of a, b");
         assertRefused(() -> change(BARE, "b", "c"), "b", "a standby");
         assertRefused(() -> change(BARE, "a", ""), "sfo group replace files a NEW", "sfo group destroy files");
-        assertRefused(() -> change(PAIR, "", "c"), "c", "only two", "tank");
         assertRefused(() -> change(BARE, "", "c", Map.of("fo1", new Nic("x", Nic.Use.SHARED)), Map.of()), "fo1", "fo0");
         assertRefused(() -> change(PAIR, "a", "c", Map.of(), Map.of("pool", "/x")), "pool", "one of tank");
         GroupDefinition watched = BARE.on(new Terms(List.of("w"), Optional.empty()));

@@ -68,6 +68,7 @@ class PrerequisitesTest {
                                 Map.of())))
                 .withTargets(List.of(Sample.target("vm", 1)))
                 .withServices(List.of(Sample.scrub("scrub", "tank", "@daily", Sample.NOON)))
+                .withUnits(List.of("db.service"))
                 .withLease(Optional.of(new Lease(5)));
         assertThat(Resource.class.getPermittedSubclasses())
                 .allMatch(kind -> Prerequisites.uses(everything, kind.getSimpleName()));

@@ -8,6 +8,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import sfo.agent.rules.Sample;
 import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Volume;
 
 class ReplicaRulesTest {
     private static MirrorState state(MirrorState.Role role, String link) {
@@ -31,8 +32,20 @@ class ReplicaRulesTest {
                 List.of(state(MirrorState.Role.SECONDARY, "old")),
                 "b",
                 List.of(state(MirrorState.Role.SECONDARY, "new")));
+        String disk = Volume.SHARED + "/dev/disk/by-id/lun";
+        Volume shared = new Volume(
+                "tank",
+                1L << 30,
+                Volume.FileSystem.EXT4,
+                Volume.Mode.SYNCHRONOUS,
+                Volume.LinkLoss.SOLO,
+                10811,
+                Map.of("a", disk, "b", disk, "c", disk, "d", disk));
         assertThat(ReplicaRules.unconfirmed(
-                        Sample.members("a", "b", "c", "d"), "c", state(MirrorState.Role.PRIMARY, "new"), reported))
+                        Sample.members("a", "b", "c", "d").withVolumes(List.of(shared)),
+                        "c",
+                        state(MirrorState.Role.PRIMARY, "new"),
+                        reported))
                 .containsExactly("a", "d");
     }
 }

@@ -39,45 +39,6 @@ public record DrbdFiles(String self, Map<String, String> addresses, long resyncL
     /** The largest rate that DRBD accepts, in KiB/s. */
     private static final long MAX_RATE = 4 << 20;
 
-    private static final String RESOURCE = """
-            # Written by simple-failover. Changes are overwritten.
-            resource "%s" {
-              net {
-                protocol C;
-                cram-hmac-alg sha256;
-                shared-secret "%s";
-                ping-int 1;
-                ping-timeout 20;
-                connect-int 2;
-                timeout 50;
-                ko-count 3;
-                max-buffers 8000;
-                after-sb-0pri disconnect;
-                after-sb-1pri disconnect;
-                after-sb-2pri disconnect;
-              }
-              disk {
-                al-extents 6007;
-                c-plan-ahead 10;
-                c-fill-target 2M;
-                resync-rate %dk;
-                c-min-rate %dk;
-                c-max-rate %dk;
-              }
-            %s}
-            """;
-    private static final String HOST = """
-              on "%s" {
-                address %s:%d;
-                volume 0 {
-                  device minor %d;
-                  disk "%s";
-                  disk { size %dk; }
-                  meta-disk internal;
-                }
-              }
-            """;
-
     public static DrbdFiles of(Settings settings) {
         Map<String, String> addresses = new HashMap<>();
         settings.peers().forEach(peer -> addresses.put(peer.appliance(), peer.mirrorAddress()));
@@ -167,7 +128,17 @@ public record DrbdFiles(String self, Map<String, String> addresses, long resyncL
             String name = member.equals(self) ? host : member.equalsIgnoreCase(host) ? member + ".peer" : member;
             hosts.append(String.format(
                     Locale.ROOT,
-                    HOST,
+                    """
+              on "%s" {
+                address %s:%d;
+                volume 0 {
+                  device minor %d;
+                  disk "%s";
+                  disk { size %dk; }
+                  meta-disk internal;
+                }
+              }
+            """,
                     name,
                     address(member),
                     volume.port(),
@@ -178,7 +149,33 @@ public record DrbdFiles(String self, Map<String, String> addresses, long resyncL
         long rate = resyncLimit == 0 ? MAX_RATE : Math.max(250, Math.min(MAX_RATE, resyncLimit >> 10));
         return String.format(
                 Locale.ROOT,
-                RESOURCE,
+                """
+            # Written by simple-failover. Changes are overwritten.
+            resource "%s" {
+              net {
+                protocol C;
+                cram-hmac-alg sha256;
+                shared-secret "%s";
+                ping-int 1;
+                ping-timeout 20;
+                connect-int 2;
+                timeout 50;
+                ko-count 3;
+                max-buffers 8000;
+                after-sb-0pri disconnect;
+                after-sb-1pri disconnect;
+                after-sb-2pri disconnect;
+              }
+              disk {
+                al-extents 6007;
+                c-plan-ahead 10;
+                c-fill-target 2M;
+                resync-rate %dk;
+                c-min-rate %dk;
+                c-max-rate %dk;
+              }
+            %s}
+            """,
                 DrbdVolume.resource(volume),
                 secret.value(),
                 Math.min(rate, 100 << 10),

@@ -24,9 +24,20 @@ import sfo.protocol.plan.Resource.MountedVolume;
 public final class FileSystemMount implements Adapter<MountedVolume> {
     private final Exec exec;
     private final BiFunction<String, Volume, Path> disks;
+    private final boolean copies;
 
     /** @param disks the file, device or folder of a primary volume, by its group */
     public FileSystemMount(Exec exec, BiFunction<String, Volume, Path> disks) {
+        this(exec, disks, false);
+    }
+
+    /** Mounts copies of volumes, for a drill. */
+    public static FileSystemMount ofCopies(Exec exec, BiFunction<String, Volume, Path> disks) {
+        return new FileSystemMount(exec, disks, true);
+    }
+
+    private FileSystemMount(Exec exec, BiFunction<String, Volume, Path> disks, boolean copies) {
+        this.copies = copies;
         this.exec = exec;
         this.disks = disks;
     }
@@ -93,7 +104,7 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
         }
         if (mount.isEmpty()) {
             CreatedDirectories.make(point);
-            Mounts.mount(exec, disk, resource.volume().fileSystem(), point, call);
+            Mounts.mount(exec, disk, resource.volume().fileSystem(), copies, point, call);
         }
         try {
             stamp(resource, point);

@@ -85,6 +85,12 @@ public final class Mounts {
 
     /** Mounts the file, device or folder; never with direct I/O on the loop device: over FUSE, it loses writes. */
     static void mount(Exec exec, Path disk, Volume.FileSystem type, Path point, Call call) throws HostException {
+        mount(exec, disk, type, false, point, call);
+    }
+
+    /** @param copy whether the original, which has the same UUID, may be mounted too */
+    static void mount(Exec exec, Path disk, Volume.FileSystem type, boolean copy, Path point, Call call)
+            throws HostException {
         if (Files.isDirectory(disk)) {
             // a subvolume or dataset, which reading alone shall not change
             exec.need(call, "mount", "--bind", "-o", "noatime", disk.toString(), point.toString());
@@ -95,7 +101,8 @@ public final class Mounts {
                     "-t",
                     type.name().toLowerCase(Locale.ROOT),
                     "-o",
-                    Files.isRegularFile(disk) ? "loop,noatime" : "noatime",
+                    (Files.isRegularFile(disk) ? "loop,noatime" : "noatime")
+                            + (copy && type == Volume.FileSystem.XFS ? ",nouuid" : ""),
                     disk.toString(),
                     point.toString());
         }

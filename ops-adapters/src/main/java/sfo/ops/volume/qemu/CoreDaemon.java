@@ -360,7 +360,17 @@ final class CoreDaemon {
      * Exports the volume as it is now: what is overwritten from now on goes into {@code image} first. Should that fail, or take
      * seconds, the export breaks, and no client's write does, as it would by a backup job.
      */
-    synchronized void holdInstant(Backing backing, Backing image, Call call) throws HostException {
+    void holdInstant(Backing backing, Backing image, Call call) throws HostException {
+        holdInstant(backing, image, Map.of("type", "nbd"), call);
+    }
+
+    /** The same as a read-only file. A replica's NBD server is on TCP, where any connection counts as that of its primary. */
+    void holdInstantAt(Path file, Backing backing, Backing image, Call call) throws HostException {
+        holdInstant(backing, image, Map.of("type", "fuse", "mountpoint", file.toString()), call);
+    }
+
+    private synchronized void holdInstant(Backing backing, Backing image, Map<String, Object> how, Call call)
+            throws HostException {
         Map<String, Object> file = new LinkedHashMap<>(Map.of("driver", "file", "node-name", IMAGE, "locking", "off"));
         file.putAll(Map.of("filename", image.path().toString(), "cache", Map.of("direct", image.isWrittenDirectly())));
         file.putAll(Map.of("discard", "unmap", "detect-zeroes", "unmap"));
@@ -378,7 +388,9 @@ final class CoreDaemon {
                 "size",
                 backing.volume().bytes()));
         daemon.execute(call, "blockdev-add", then);
-        daemon.execute(call, "block-export-add", Map.of("type", "nbd", "id", INSTANT, "node-name", INSTANT));
+        Map<String, Object> export = new LinkedHashMap<>(how);
+        export.putAll(Map.of("id", INSTANT, "node-name", INSTANT));
+        daemon.execute(call, "block-export-add", export);
     }
 
     /** From wherever {@link #holdInstant} came to. */

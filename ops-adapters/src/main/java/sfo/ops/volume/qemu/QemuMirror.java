@@ -354,6 +354,11 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     }
 
     @Override
+    public void holdAfterLinkLoss(String group, Volume volume, boolean hold) throws HostException {
+        with(group, volume.name(), side -> side.hold.set(hold));
+    }
+
+    @Override
     public void disconnect(String group, Volume volume, Call call) throws HostException {
         with(group, volume.name(), side -> Primary.disconnect(side, call));
     }

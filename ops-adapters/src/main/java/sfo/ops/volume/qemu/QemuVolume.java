@@ -50,6 +50,7 @@ final class QemuVolume {
     final FrontEnd front;
     final FileSystemFreeze frozen;
     final CoreDaemon core;
+    final WriteHold hold;
     final MirrorJobs jobs;
     final CleanShutdown cleanShutdown;
     final StallWatch stalls = new StallWatch();
@@ -100,6 +101,7 @@ final class QemuVolume {
             }
         });
         this.frozen = new FileSystemFreeze(exec, front);
+        this.hold = new WriteHold(folder.resolve("hold"));
         this.core = new CoreDaemon(coreDaemon, new DaemonKeys(network.keys(), folder));
         this.jobs = new MirrorJobs(coreDaemon, network.resyncLimit());
         this.cleanShutdown = new CleanShutdown(this, records);
@@ -277,6 +279,9 @@ final class QemuVolume {
         boolean ended = job == MirrorJobs.Mirroring.NONE
                 || (!connected && !block)
                 || (job == MirrorJobs.Mirroring.READY && now.sync() == Sync.SYNCING && lacks(now, call));
+        if (hold.lasts(ended && mirrors && job != MirrorJobs.Mirroring.NONE, System.nanoTime())) {
+            return;
+        }
         if (ended && (mirrors || now.sync() == Sync.SYNCING)) {
             // where the others can't be cut off, clients wait for as long as QEMU lets them: so a failover can tell by
             // the

@@ -1,0 +1,73 @@
+package sfo.agent.group;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import sfo.agent.failover.StepRunner;
+import sfo.agent.rules.drill.DrillRules;
+import sfo.agent.rules.group.GroupViews;
+import sfo.agent.rules.member.MemberRules;
+import sfo.ops.api.Drills;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.Drill;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Progress;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
+import sfo.protocol.plan.Plan;
+
+/** Runs a drill on this appliance, for an operator or by the schedule. */
+public final class DrillRunner {
+    private final StepRunner runner;
+    private final String self;
+
+    public DrillRunner(StepRunner runner, String self) {
+        this.runner = runner;
+        this.self = self;
+    }
+
+    /** The body of the answer is a {@link Drill}, unless the drill was refused. */
+    public CompletionStage<Answer> run(GroupViews.Known known, Consumer<Progress> progress) {
+        GroupDefinition group = known.state().definition().orElseThrow();
+        List<Reason> against = DrillRules.against(known, self);
+        Optional<Drills> drills = runner.host().drills();
+        if (!against.isEmpty() || drills.isEmpty()) {
+            return completedFuture(Answer.refused(
+                    "cannot run a drill of group " + group.name()
+                            + (against.isEmpty() ? ": embedded volumes cannot be copied" : ""),
+                    against));
+        }
+        String name = drills.get().nameFor(group.name());
+        Plan plan = DrillRules.plan(
+                group,
+                name,
+                self,
+                known.state().claim(),
+                volume -> runner.host().mountPoint(name, volume).toString());
+        return runner.waiting(() -> drills.get()
+                .run(group, plan, DrillRules.untested(group), progress)
+                .map(DrillRunner::answer)
+                .orElseGet(() -> MemberRules.busy(group.name(), "a drill or a failover")));
+    }
+
+    private static Answer answer(Drill drill) {
+        String subject = "the drill of group " + drill.group() + " on " + drill.appliance();
+        return switch (drill.outcome()) {
+            case PASSED -> Answer.done(subject + " passed", drill);
+            case FAILED ->
+                Answer.of(
+                                ExitCode.ROLLED_BACK,
+                                subject + " failed, so a failover would probably fail too. Clients were not affected.")
+                        .with(drill);
+            case INTERRUPTED, SKIPPED ->
+                Answer.of(
+                                ExitCode.BUSY,
+                                subject
+                                        + " was interrupted by a failover or by a change of the mirror, and proves nothing")
+                        .with(drill);
+        };
+    }
+}

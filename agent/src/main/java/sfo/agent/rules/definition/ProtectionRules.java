@@ -1,0 +1,95 @@
+package sfo.agent.rules.definition;
+
+import java.util.List;
+import java.util.Optional;
+import sfo.protocol.control.Requests;
+import sfo.protocol.model.AutoFailover;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Volume;
+import sfo.protocol.model.VolumeKind;
+
+/** Decides which groups can have spares and automatic failover. An invalid definition throws {@link Invalid}. */
+public final class ProtectionRules {
+    /** With a longer lease, the active appliance could still pass traffic when it stops waiting for its replica. */
+    public static final int LONGEST_LEASE = 6;
+
+    private ProtectionRules() {}
+
+    /** Returns {@code after} if its volumes suit its members, and automatic failover stays safe. */
+    static GroupDefinition checked(GroupDefinition before, GroupDefinition after) {
+        for (Volume volume : after.mirroredVolumes()) {
+            if (after.members().size() > 2 && !(volume.kind() instanceof VolumeKind.BuiltIn)) {
+                throw new Invalid(
+                        "members",
+                        String.join(", ", after.members()),
+                        "two members, because only the built-in mirror can move its replicas to a spare, and volume "
+                                + volume.name() + " does not use it; for a third vote, run: sfo group set "
+                                + after.name() + " --witness APPLIANCE");
+            }
+        }
+        Optional<String> unsafe = before.lease().isPresent() && after.lease().isEmpty()
+                ? Optional.of("it relies on the lease")
+                : againstAutoFailover(after);
+        if (after.autoFailover().isPresent() && unsafe.isPresent()) {
+            throw new Invalid(
+                    "group",
+                    after.name(),
+                    "automatic failover to be off for this change, because " + unsafe.get()
+                            + "; first run: sfo group set " + after.name() + " --auto-failover off");
+        }
+        return after;
+    }
+
+    public static GroupDefinition withAutoFailover(GroupDefinition group, Optional<AutoFailover> setting) {
+        setting.flatMap(on -> againstAutoFailover(group)).ifPresent(why -> {
+            throw new Invalid(
+                    "--auto-failover", "on", "a group in which it is safe, but " + why + "; see: sfo group set -h");
+        });
+        return group.withAutoFailover(setting);
+    }
+
+    /** Why the definition rules automatic failover out. Fence devices are in each appliance's own settings. */
+    public static Optional<String> againstAutoFailover(GroupDefinition group) {
+        int voters = group.members().size() + group.witnesses().size();
+        if (voters < 3) {
+            return Optional.of("it needs three voters, and the group has " + voters);
+        }
+        for (Volume volume : group.mirroredVolumes()) {
+            if (volume.bySnapshots() || volume.mirrorsAsynchronously()) {
+                return Optional.of(
+                        "it never accepts loss, and every failover of volume " + volume.name() + " loses writes");
+            }
+            if (volume.drbd().isPresent()) {
+                return Optional.of("DRBD can acknowledge writes to volume " + volume.name()
+                        + " without its replica before an isolated appliance is stopped");
+            }
+            if (group.lease().filter(lease -> lease.seconds() > LONGEST_LEASE).isPresent()) {
+                return Optional.of("it needs a lease of at most " + LONGEST_LEASE + " s with mirrored volumes");
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** With the first mirrored volume of a larger group, the active appliance chooses a standby, because it finds none. */
+    static GroupDefinition withVolumes(GroupDefinition d, List<Volume> volumes) {
+        GroupDefinition changed = d.withVolumes(volumes);
+        if (changed.mirroredVolumes().isEmpty()) {
+            return d.replicas().isEmpty() ? changed : changed.withReplicas(List.of());
+        }
+        return d.members().size() > 2 && d.replicas().isEmpty() ? changed.withReplicas(List.of(d.home())) : changed;
+    }
+
+    /** The replica holders after a change of the members. A member that replaces a holder takes its place. */
+    static GroupDefinition withHolders(GroupDefinition d, Requests.MembersChange c) {
+        if (d.mirroredVolumes().isEmpty()
+                || c.in().isEmpty()
+                || (d.replicas().isEmpty() && c.out().isPresent())) {
+            return d;
+        }
+        List<String> holders = d.replicaHolders().stream()
+                .map(member -> c.out().equals(Optional.of(member)) ? c.in().get() : member)
+                .toList();
+        return holders.equals(d.replicas()) ? d : d.withReplicas(holders);
+    }
+}

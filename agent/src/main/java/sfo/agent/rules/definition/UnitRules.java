@@ -1,0 +1,51 @@
+package sfo.agent.rules.definition;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Names;
+import sfo.protocol.model.ResourceNames;
+
+/** Adds and removes a group's systemd units. An invalid change throws {@link Invalid}. */
+public final class UnitRules {
+    private UnitRules() {}
+
+    /** @param known all groups on this appliance: a unit can run in only one network namespace */
+    public static GroupDefinition with(GroupDefinition group, String unit, List<GroupDefinition> known) {
+        Stream.concat(Stream.of(group), known.stream())
+                .filter(other -> other.units().contains(unit))
+                .findFirst()
+                .ifPresent(other -> {
+                    throw new Invalid(
+                            "unit", unit, "a unit that belongs to no group, but it belongs to " + other.name());
+                });
+        return group.withUnits(Stream.concat(group.units().stream(), Stream.of(Names.unit(unit)))
+                .toList());
+    }
+
+    public static GroupDefinition without(GroupDefinition group, String unit) {
+        if (!group.units().contains(unit)) {
+            throw new Invalid(
+                    "unit",
+                    unit,
+                    group.units().isEmpty()
+                            ? "a unit of group " + group.name() + ", which has none"
+                            : "one of " + String.join(", ", group.units()));
+        }
+        return group.withUnits(
+                group.units().stream().filter(other -> !other.equals(unit)).toList());
+    }
+
+    /** Empty if the appliance that reports {@code group} cannot tell. */
+    public static Optional<Boolean> isRunning(Views.GroupView group, String unit) {
+        boolean known = group.servedHere()
+                && group.reasons().stream().noneMatch(reason -> reason.code().equals("CHECK-INCOMPLETE"));
+        return Optional.of(group.reasons().stream()
+                        .noneMatch(reason -> reason.code().equals(SkipRules.OFFLINE)
+                                && reason.text().startsWith(ResourceNames.unit(unit) + " ")))
+                .filter(running -> known);
+    }
+}

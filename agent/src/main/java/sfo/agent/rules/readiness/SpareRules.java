@@ -1,0 +1,95 @@
+package sfo.agent.rules.readiness;
+
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.peer.GroupMessage.Beat;
+
+/** Decisions about spares: the members of a mirrored group other than the active appliance and its standby. */
+public final class SpareRules {
+    private static final Set<Sync> INCOMPLETE = EnumSet.of(Sync.NEW, Sync.INCONSISTENT, Sync.FAILED);
+
+    private SpareRules() {}
+
+    /**
+     * Why a failover to a spare is refused. A spare that was the standby once still has a complete older copy. It may serve
+     * that, at a loss, only if the standby cannot take over.
+     *
+     * @param beats the last heartbeats of the members that respond
+     */
+    public static Optional<Reason> against(
+            GroupDefinition group, String self, String from, List<MirrorState> own, Map<String, Beat> beats) {
+        if (!group.isSpare(self)) {
+            return Optional.empty();
+        }
+        Optional<String> standby = group.standbyOf(from);
+        boolean standbyUsable = standby.map(beats::get)
+                .filter(beat -> beat.mirrors().isEmpty() || isComplete(group, beat.mirrors()))
+                .isPresent();
+        String text = self + " is a spare: the volumes are "
+                + standby.map(it -> "mirrored to " + it).orElse("not mirrored to any member");
+        String there = standby.map(it -> "on " + it + ", run: sfo failover " + group.name())
+                .orElse("bring " + from + " back online");
+        return Optional.of(
+                standbyUsable || !isComplete(group, own)
+                        ? new Reason("SPARE", Weight.BLOCKS, text, there)
+                        : new Reason(
+                                "SPARE",
+                                Weight.LOSSY,
+                                text + ", and " + self + " has only an older copy",
+                                there + "; if that is impossible, to serve the older copy, run: sfo failover "
+                                        + group.name() + " --accept-loss"));
+    }
+
+    private static boolean isComplete(GroupDefinition group, List<MirrorState> states) {
+        return group.mirroredVolumes().stream()
+                .allMatch(volume -> states.stream()
+                        .anyMatch(state -> state.volume().equals(volume.name()) && !INCOMPLETE.contains(state.sync())));
+    }
+
+    /** The findings of a failover's checks on a spare. If it cannot take over anyway, the state of its copies is no news. */
+    public static List<Reason> with(Optional<Reason> spare, List<Reason> found) {
+        boolean blocks =
+                spare.filter(reason -> reason.weight() == Weight.BLOCKS).isPresent();
+        return Stream.concat(
+                        spare.stream(),
+                        found.stream()
+                                .filter(reason -> !blocks
+                                        || !List.of("MIRROR-UNFIT", "MIRROR-BEHIND", "REPLICAS-APART")
+                                                .contains(reason.code())))
+                .toList();
+    }
+
+    /** The member that becomes the standby if there is none: the home first, then in the order of the members. */
+    public static Optional<String> choice(GroupDefinition group, String active, Map<String, Beat> beats) {
+        return MaintenanceRules.destinations(group, active).stream()
+                .filter(member -> UndoRules.mayReturn(member, Optional.ofNullable(beats.get(member)), group.name())
+                        .isEmpty())
+                .findFirst();
+    }
+
+    /** The faults of the members' replicas. Those of a spare do not stand in the way of a failover. */
+    public static List<Reason> unusable(GroupDefinition group, Map<String, List<MirrorState>> reported) {
+        return new TreeMap<>(reported)
+                .entrySet().stream()
+                        .flatMap(member ->
+                                ReplicaRules.unusable(group.volumes(), Map.of(member.getKey(), member.getValue()))
+                                        .stream()
+                                        .map(reason -> weighed(group, member.getKey(), reason)))
+                        .toList();
+    }
+
+    /** A finding about another member, as the active appliance reports it. */
+    public static Reason weighed(GroupDefinition group, String member, Reason reason) {
+        return group.isSpare(member) ? new Reason(reason.code(), Weight.WARNS, reason.text(), reason.mend()) : reason;
+    }
+}

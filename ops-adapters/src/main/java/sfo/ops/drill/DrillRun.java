@@ -1,0 +1,168 @@
+package sfo.ops.drill;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.protocol.control.Drill;
+import sfo.protocol.control.Drill.Outcome;
+import sfo.protocol.control.Progress;
+import sfo.protocol.model.Cidr;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Share;
+import sfo.protocol.model.Volume;
+import sfo.protocol.plan.Plan;
+import sfo.protocol.plan.Resource;
+import sfo.protocol.plan.Step;
+
+/** One drill: its checks in order, and their results. A failed check skips only those that depend on it. */
+final class DrillRun {
+    private static final Duration STEP = Duration.ofSeconds(60);
+    private static final Duration CHECK = Duration.ofHours(12);
+
+    private interface Work {
+        void run(Call call) throws HostException;
+    }
+
+    final DrillSite site;
+    final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private final Consumer<Progress> progress;
+    private final List<Drill.Check> checks = new ArrayList<>();
+    private final Set<String> broken = new HashSet<>();
+    private volatile boolean interrupted;
+    private volatile String fatal = "";
+
+    DrillRun(DrillSite site, Consumer<Progress> progress) {
+        this.site = site;
+        this.progress = progress;
+    }
+
+    void interrupt() throws HostException {
+        interrupted = true;
+        site.abort();
+    }
+
+    void fail(String why) throws HostException {
+        fatal = why;
+        site.abort();
+    }
+
+    Drill run(GroupDefinition group, Plan plan, List<String> untested, StockClients clients) {
+        Instant started = Instant.now();
+        long begun = System.nanoTime();
+        List<String> notTested = new ArrayList<>(untested);
+        try {
+            List<String> sources = site.sources();
+            checkAll(group, plan, clients, notTested);
+            interrupted |= !broken.isEmpty() && !sources.equals(site.sources());
+        } catch (HostException e) {
+            record("sources", "Inspect the replicas", Outcome.FAILED, begun, String.valueOf(e.getMessage()));
+        } finally {
+            attempt("clean", "Remove the copies, servers and namespace", STEP, call -> site.remove());
+        }
+        if (!fatal.isEmpty()) {
+            checks.add(0, new Drill.Check("Keep the changed blocks", Outcome.FAILED, 0, fatal));
+        }
+        Outcome outcome = interrupted
+                ? Outcome.INTERRUPTED
+                : broken.isEmpty() && fatal.isEmpty() ? Outcome.PASSED : Outcome.FAILED;
+        return new Drill(
+                group.name(),
+                plan.appliance(),
+                outcome,
+                started,
+                millisSince(begun),
+                List.copyOf(checks),
+                List.copyOf(notTested));
+    }
+
+    private void checkAll(GroupDefinition group, Plan plan, StockClients clients, List<String> untested) {
+        check("copy", "Take point-in-time copies of the replicas", List.of(), STEP, call -> {
+            site.remove();
+            site.mark();
+            for (Volume volume : site.volumes) {
+                site.copy(volume).take(call);
+            }
+        });
+        Cidr address = group.interfaces().get(0).addresses().get(0);
+        for (Step step : plan.steps()) {
+            String title = step.resource() instanceof Resource.MountedVolume mount
+                    ? "Mount the copy of " + mount.volume().name()
+                    : step.resource() instanceof Resource.GroupHost
+                            ? "Create an isolated network namespace"
+                            : step.resource().action();
+            check(
+                    step.id(),
+                    title,
+                    Stream.concat(Stream.of("copy"), step.after().stream()).toList(),
+                    Duration.ofMillis(step.limitMillis()),
+                    call -> site.apply(step, address, call));
+            if (step.resource() instanceof Resource.AnsweringShares verified) {
+                List<Share> shares = verified.shares();
+                String tool = StockClients.tool(shares.get(0).protocol());
+                if (Exec.find(tool).isEmpty()) {
+                    untested.add("listing the shares with " + tool + ", which is not installed");
+                } else if (shares.stream().anyMatch(StockClients::canList)) {
+                    check(
+                            "list." + step.id(),
+                            "List the shares with " + tool,
+                            List.of(step.id()),
+                            CHECK,
+                            call -> clients.list(site.name, verified.address(), shares, call));
+                }
+            }
+        }
+        for (Volume volume : site.volumes) {
+            check(
+                    "check." + volume.name(),
+                    "Check the file system of " + volume.name(),
+                    List.of("storage.mount." + volume.name()),
+                    CHECK,
+                    call -> site.checkFileSystem(volume, call));
+        }
+    }
+
+    private void check(String id, String title, List<String> after, Duration limit, Work work) {
+        if (interrupted || !fatal.isEmpty() || after.stream().anyMatch(broken::contains)) {
+            record(id, title, Outcome.SKIPPED, System.nanoTime(), "");
+        } else {
+            attempt(id, title, limit, work);
+        }
+    }
+
+    private void attempt(String id, String title, Duration limit, Work work) {
+        long begun = System.nanoTime();
+        progress.accept(new Progress("drill", id, title, "running", 0, ""));
+        try {
+            work.run(Call.of(site.name, limit));
+            record(id, title, Outcome.PASSED, begun, "");
+        } catch (HostException e) {
+            record(id, title, Outcome.FAILED, begun, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void record(String id, String title, Outcome outcome, long begun, String detail) {
+        long millis = millisSince(begun);
+        checks.add(new Drill.Check(title, outcome, millis, detail));
+        if (outcome != Outcome.PASSED) {
+            broken.add(id);
+        }
+        if (outcome != Outcome.SKIPPED) {
+            progress.accept(
+                    new Progress("drill", id, title, outcome == Outcome.PASSED ? "done" : "failed", millis, detail));
+        }
+    }
+
+    private static long millisSince(long begun) {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
+    }
+}

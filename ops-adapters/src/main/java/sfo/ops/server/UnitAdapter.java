@@ -1,0 +1,174 @@
+package sfo.ops.server;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import sfo.ops.api.Adapter;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.api.Lack;
+import sfo.ops.exec.Exec;
+import sfo.ops.exec.Tools;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ResourceNames;
+import sfo.protocol.model.ShellWord;
+import sfo.protocol.plan.Facts;
+import sfo.protocol.plan.Resource.SystemdUnit;
+
+/**
+ * Runs one of the user's systemd units in a group's network namespace, by a drop-in file that a reboot removes. A unit
+ * without that file was not started by the agent, and is never stopped by it.
+ *
+ * <p>Facts: {@code running} is yes or broken.
+ */
+public final class UnitAdapter implements Adapter<SystemdUnit> {
+    private static final Set<String> STOPPED = Set.of("inactive", "failed");
+
+    private final Exec exec;
+    private final String appliance;
+    private final List<String> allowed;
+    private final Path runtimeUnits;
+
+    /** @param runtimeUnits systemd's directory for units that last until the next boot; it exists only while systemd runs */
+    public UnitAdapter(Exec exec, String appliance, List<String> allowed, Path runtimeUnits) {
+        this.exec = exec;
+        this.appliance = appliance;
+        this.allowed = allowed;
+        this.runtimeUnits = runtimeUnits;
+    }
+
+    @Override
+    public Class<SystemdUnit> kind() {
+        return SystemdUnit.class;
+    }
+
+    @Override
+    public List<Lack> lacks() {
+        return Tools.lacks(Map.of("systemctl", "systemd"));
+    }
+
+    private Path dropIn(String unit) {
+        return runtimeUnits.resolve(unit + ".d").resolve("50-simple-failover.conf");
+    }
+
+    private static String settings(String group) {
+        return "# Written by simple-failover while group " + group
+                + " is active here.\n[Service]\nNetworkNamespacePath=" + GroupServers.namespace(group) + "\n";
+    }
+
+    private boolean isOurs(String group, String unit) throws HostException {
+        return RunFiles.read(dropIn(unit)).equals(settings(group));
+    }
+
+    private Map<String, String> show(String unit, Call call) throws HostException {
+        return exec.need(call, "systemctl", "show", "--property=LoadState,ActiveState,UnitFileState,Result", "--", unit)
+                .lines()
+                .map(line -> line.split("=", 2))
+                .filter(parts -> parts.length == 2)
+                .collect(Collectors.toMap(parts -> parts[0], parts -> parts[1]));
+    }
+
+    private static boolean isActive(Map<String, String> state) {
+        return List.of("active", "reloading").contains(state.getOrDefault("ActiveState", ""));
+    }
+
+    /** Why the unit cannot be started for the group on this appliance. */
+    public Optional<Reason> fault(String group, String unit, Call call) throws HostException {
+        if (!allowed.contains(unit)) {
+            return unusable(
+                    unit,
+                    "is not allowed",
+                    "add it to sfo.allowed-units in the settings of " + appliance + ", then restart that agent");
+        }
+        if (!Files.isDirectory(runtimeUnits)) {
+            return unusable(unit, "cannot run without systemd", "use appliances that run systemd");
+        }
+        Map<String, String> state = show(unit, call);
+        String there = "on " + appliance + ", run: systemctl ";
+        if (!"loaded".equals(state.get("LoadState"))) {
+            return unusable(unit, "is not installed, or is masked", there + "status " + ShellWord.of(unit));
+        }
+        // A generator, as that of Debian's PostgreSQL, enables a unit at runtime.
+        if (state.getOrDefault("UnitFileState", "").startsWith("enabled")) {
+            return unusable(unit, "is started at boot", there + "disable " + ShellWord.of(unit));
+        }
+        return STOPPED.contains(state.getOrDefault("ActiveState", "")) || isOurs(group, unit)
+                ? Optional.empty()
+                : unusable(unit, "is already running outside group " + group, there + "stop " + ShellWord.of(unit));
+    }
+
+    private Optional<Reason> unusable(String unit, String why, String remedy) {
+        return Optional.of(new Reason(
+                "UNIT-UNUSABLE", Reason.Weight.BLOCKS, "unit " + unit + " on " + appliance + " " + why, remedy));
+    }
+
+    /** A finding if the unit of a group that is served here is not running. */
+    public Optional<Reason> outage(String group, String unit, Call call) throws HostException {
+        SystemdUnit resource = new SystemdUnit(group, unit);
+        return holds(resource, inspect(resource, call))
+                ? Optional.empty()
+                : Optional.of(new Reason(
+                        "RESOURCE-OFFLINE",
+                        Reason.Weight.WARNS,
+                        ResourceNames.unit(unit) + " is not running; the agent restarts it",
+                        "for the cause, run: journalctl -u " + ShellWord.of(unit)));
+    }
+
+    @Override
+    public Facts inspect(SystemdUnit resource, Call call) throws HostException {
+        return isOurs(resource.group(), resource.unit())
+                ? Facts.of("running", isActive(show(resource.unit(), call)) ? "yes" : "broken")
+                : Facts.NOTHING;
+    }
+
+    @Override
+    public boolean holds(SystemdUnit resource, Facts facts) {
+        return facts.get("running").equals("yes");
+    }
+
+    @Override
+    public void apply(SystemdUnit resource, Call call) throws HostException {
+        String unit = resource.unit();
+        if (!isOurs(resource.group(), unit)) {
+            Optional<Reason> fault = fault(resource.group(), unit, call);
+            if (fault.isPresent()) {
+                throw new HostException(fault.get().text() + "; " + fault.get().mend());
+            }
+            RunFiles.folder(dropIn(unit).resolveSibling(""), "rwxr-xr-x");
+            RunFiles.write(dropIn(unit), settings(resource.group()));
+        }
+        exec.need(call, "systemctl", "daemon-reload");
+        if ("failed".equals(show(unit, call).get("ActiveState"))) {
+            exec.need(call, "systemctl", "reset-failed", "--", unit); // lifts the limit on starts
+        }
+        exec.run(call, "systemctl", "start", "--", unit);
+        Map<String, String> state = show(unit, call);
+        if (!isActive(state)) {
+            throw new HostException("unit " + unit + " is " + state.get("ActiveState") + " after its start (result: "
+                    + state.get("Result") + "); for the cause, run: journalctl -u " + ShellWord.of(unit));
+        }
+    }
+
+    @Override
+    public void revert(SystemdUnit resource, Facts before, Call call) throws HostException {
+        String unit = resource.unit();
+        if (!before.isNothing() || !isOurs(resource.group(), unit)) {
+            return;
+        }
+        Exec.Output stop = exec.run(call, "systemctl", "stop", "--", unit);
+        if (!STOPPED.contains(show(unit, call).getOrDefault("ActiveState", ""))) {
+            throw new HostException(
+                    "unit " + unit + " did not stop: " + stop.err().strip());
+        }
+        RunFiles.delete(dropIn(unit));
+        Path directory = dropIn(unit).resolveSibling("");
+        if (RunFiles.list(directory).isEmpty()) {
+            RunFiles.delete(directory);
+        }
+        exec.need(call, "systemctl", "daemon-reload");
+    }
+}

@@ -1,0 +1,135 @@
+package sfo.ops.volume.qemu;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.volume.Backing;
+import sfo.ops.volume.SplitBrainCopy;
+import sfo.ops.volume.fs.Mounts;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.protocol.json.Json;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Volume;
+
+/**
+ * A writable point-in-time copy of a replica that goes on replicating. The replica's daemon saves each block before the
+ * primary overwrites it, and a daemon of the copy's own keeps what is written to the copy. Only changed blocks take space.
+ */
+public final class ReplicaCopy {
+    private final QemuMirror mirror;
+    private final String group;
+    private final Volume volume;
+    private final Path scratch;
+    private final Path run;
+    private final StorageDaemon daemon;
+
+    /**
+     * @param scratch a directory of its own for the changed blocks
+     * @param run a directory of its own for sockets and mount points
+     */
+    public ReplicaCopy(QemuMirror mirror, String group, Volume volume, Path scratch, Path run) {
+        this.mirror = mirror;
+        this.group = group;
+        this.volume = volume;
+        this.scratch = scratch;
+        this.run = run;
+        this.daemon = new StorageDaemon(mirror.exec(), run, "copy", event -> {});
+    }
+
+    /** The file that is the copy. */
+    public Path disk() {
+        return run.resolve("disk");
+    }
+
+    private Path instant() {
+        return run.resolve("instant");
+    }
+
+    public void take(Call call) throws HostException {
+        Backing saved = new Backing(scratch.resolve("overwritten.raw"), volume);
+        Path overlay = scratch.resolve("written.qcow2");
+        try {
+            Files.createDirectories(scratch);
+            Files.createDirectories(run);
+            Files.createFile(instant());
+            Files.createFile(disk());
+            long free = Files.getFileStore(scratch).getUsableSpace();
+            if (free < 2 * SplitBrainCopy.ROOM_LEFT) {
+                throw new HostException("only " + (free >> 20) + " MiB are free in " + scratch + "; expected "
+                        + ((2 * SplitBrainCopy.ROOM_LEFT) >> 20) + " MiB");
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot prepare a copy of volume " + volume.name() + ": " + e, e);
+        }
+        saved.make();
+        mirror.with(group, volume.name(), side -> {
+            MirrorRecord record = side.needRecord();
+            if (record.role() != Role.SECONDARY || record.sync() != Sync.REPLICATING) {
+                throw new HostException("the replica of volume " + volume.name() + " is not up to date");
+            }
+            side.core.holdInstantAt(instant(), mirror.backing(group, volume), saved, call);
+        });
+        mirror.exec()
+                .need(
+                        call,
+                        "qemu-img",
+                        "create",
+                        "-q",
+                        "-f",
+                        "qcow2",
+                        overlay.toString(),
+                        Long.toString(CoreDaemon.inWholeSectors(volume.bytes())));
+        Map<String, Object> copy = Map.of(
+                "driver",
+                "qcow2",
+                "node-name",
+                "copy",
+                "discard",
+                "unmap",
+                "cache",
+                Map.of("no-flush", true),
+                "file",
+                Map.of("driver", "file", "filename", overlay.toString()),
+                "backing",
+                Map.of("driver", "file", "filename", instant().toString(), "read-only", true, "locking", "off"));
+        daemon.start(
+                List.of(
+                        "--blockdev",
+                        Json.text(copy),
+                        "--export",
+                        "type=fuse,id=file,node-name=copy,writable=on,growable=off,mountpoint="
+                                + StorageDaemon.escaped(disk())),
+                call);
+    }
+
+    /** Whether the copy is about to take the last of the space that the journal and the replicas need. */
+    public boolean isShortOfSpace() {
+        return Files.isDirectory(scratch) && scratch.toFile().getUsableSpace() < SplitBrainCopy.ROOM_LEFT;
+    }
+
+    /** Names the replica's daemon and link. The copy may break when they change. */
+    public String source() throws HostException {
+        QemuVolume side = mirror.side(group, volume.name());
+        return side.coreDaemon.pid()
+                + side.record()
+                        .map(record -> record.role() + " " + record.sync() + " " + record.session())
+                        .orElse("");
+    }
+
+    /** Removes whatever exists of the copy, also after a crash. Its file system must be unmounted. */
+    public void drop(Call call) throws HostException {
+        daemon.kill(call);
+        Mounts.clearDead(mirror.exec(), disk(), call);
+        mirror.with(group, volume.name(), side -> {
+            if (side.coreDaemon.running()) {
+                side.core.dropInstant(call);
+            }
+        });
+        Mounts.clearDead(mirror.exec(), instant(), call);
+    }
+}

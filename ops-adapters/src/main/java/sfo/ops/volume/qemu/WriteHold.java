@@ -1,0 +1,51 @@
+package sfo.ops.volume.qemu;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import sfo.ops.api.HostException;
+
+/**
+ * Keeps the agent from cutting short the time for which QEMU lets writes wait for a lost replica. An automatic failover
+ * has that long to stop this appliance without losing a write. Call with the {@link QemuVolume} locked.
+ */
+final class WriteHold {
+    private static final long NANOS = TimeUnit.SECONDS.toNanos(GroupConsistency.HOLD_SECONDS);
+
+    private final Path marker;
+    private OptionalLong lostAt = OptionalLong.empty();
+
+    WriteHold(Path marker) {
+        this.marker = marker;
+    }
+
+    void set(boolean hold) throws HostException {
+        try {
+            if (hold) {
+                Files.createDirectories(marker.resolveSibling(""));
+                Files.writeString(marker, "");
+            } else {
+                Files.deleteIfExists(marker);
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot change " + marker + ": " + e.getMessage(), e);
+        }
+    }
+
+    /**
+     * Whether writes must still wait.
+     *
+     * @param lost whether a running mirror has no connection
+     * @param now by the monotonic clock
+     */
+    boolean lasts(boolean lost, long now) {
+        if (!lost) {
+            lostAt = OptionalLong.empty();
+        } else if (lostAt.isEmpty() && Files.exists(marker)) {
+            lostAt = OptionalLong.of(now);
+        }
+        return lostAt.isPresent() && now - lostAt.getAsLong() < NANOS;
+    }
+}

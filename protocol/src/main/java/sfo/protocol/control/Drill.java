@@ -1,0 +1,37 @@
+package sfo.protocol.control;
+
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * The result of a drill.
+ *
+ * @param millis its duration, including the clean-up
+ * @param untested what a failover needs that this drill could not test
+ */
+public record Drill(
+        String group,
+        String appliance,
+        Outcome outcome,
+        Instant started,
+        long millis,
+        List<Check> checks,
+        List<String> untested) {
+    public enum Outcome {
+        PASSED,
+        FAILED,
+        /** Not run, because something that it needs failed. Only for a check. */
+        SKIPPED,
+        /** Ended by a failover or by a change of the mirror. It proves nothing. */
+        INTERRUPTED
+    }
+
+    /** @param detail the error, or empty */
+    public record Check(String title, Outcome outcome, long millis, String detail) {}
+
+    public List<Check> failures() {
+        return checks.stream()
+                .filter(check -> check.outcome() == Outcome.FAILED)
+                .toList();
+    }
+}
