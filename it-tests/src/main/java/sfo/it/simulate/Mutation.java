@@ -550,26 +550,30 @@ enum Mutation {
     RESUME_WITHOUT_THE_HOLD(World.FIRST_AUTOMATIC, new Core() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
+            boolean failedHandOver = input instanceof Input.SagaEnded ended
+                    && ended.state().handOver().filter(over -> !over.opened()).isPresent();
+            UnaryOperator<GroupDefinition> manual =
+                    d -> d.withAutoFailover(Optional.empty()).above(d.version() - 1);
             return super.member(
-                    me,
-                    state,
-                    with(
-                            memory,
-                            memory.holdersHeard(),
-                            now.nanos() - Duration.ofHours(1).toNanos()),
-                    now,
-                    input);
+                    me, failedHandOver ? seeing(state, manual, state.autoStop()) : state, memory, now, input);
         }
     }),
     /** fails over automatically however long fencing took */
     AUTOMATE_AFTER_A_SLOW_FENCE(World.FIRST_AUTOMATIC, new Core() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
-            Moment then = memory.operation()
-                    .filter(o -> input instanceof Input.Fenced)
-                    .map(o -> new Moment(o.beganAt(), o.asks(), now.id(), now.seen()))
-                    .orElse(now);
-            return super.member(me, state, memory, then, input);
+            boolean vote = input instanceof Input.Heard heard && heard.message() instanceof GroupMessage.Acknowledge;
+            Optional<Operation> early = memory.operation()
+                    .map(o -> vote && o.stage() instanceof Operation.Stage.Voting
+                            ? new Operation(
+                                    o.wish(),
+                                    o.what(),
+                                    o.began(),
+                                    o.beganAt().minusNanos(o.asks() - o.began()),
+                                    o.saga(),
+                                    o.stage())
+                            : o);
+            return super.member(me, state, with(memory, memory.holdersHeard(), early), now, input);
         }
     }),
     /** fails over automatically during maintenance */
@@ -649,10 +653,10 @@ enum Mutation {
     }
 
     private static Memory holdersHeard(Memory memory, Map<String, Long> heard) {
-        return with(memory, heard, memory.idleSince());
+        return with(memory, heard, memory.operation());
     }
 
-    private static Memory with(Memory memory, Map<String, Long> heard, long idleSince) {
+    private static Memory with(Memory memory, Map<String, Long> heard, Optional<Operation> operation) {
         return new Memory(
                 memory.beats(),
                 memory.marks(),
@@ -662,8 +666,8 @@ enum Mutation {
                 memory.said(),
                 memory.mirrors(),
                 memory.handOver(),
-                memory.operation(),
-                idleSince,
+                operation,
+                memory.idleSince(),
                 memory.resumeAfter(),
                 memory.resumesFailed(),
                 memory.resumeFailure(),

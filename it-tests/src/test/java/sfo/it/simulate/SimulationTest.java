@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.member.Assessment;
 import sfo.agent.rules.member.Decision;
@@ -79,6 +80,32 @@ class SimulationTest {
                     .isEmpty();
         }
         assertThat(tally.automaticFailovers()).as("%s", tally).isGreaterThan(schedules / 4);
+    }
+
+    /** Maintenance begins during an automatic failover; a handover fails and its giver is fenced. */
+    @ParameterizedTest
+    @ValueSource(longs = {3_000_005_873L, 3_000_015_196L, 3_000_008_365L, 3_000_010_136L})
+    void schedulesThatOnceFailedHold(long seed) {
+        assertThat(Simulation.run(new Core(), seed).violation()).isEmpty();
+    }
+
+    @Test
+    void anApplianceThatDiedInAnUndoAndReturnsCutOffDoesNotOutrankItsSuccessor() {
+        List<Action> story = List.of(
+                new Action(1_000, Action.Kind.POWER_CUT, 0, 0, 0),
+                new Action(5_000, Action.Kind.FAILOVER, 1, 0, 0),
+                new Action(12_000, Action.Kind.POWER_ON, 0, 0, 0),
+                new Action(40_000, Action.Kind.UNDO, 1, 0, 0),
+                new Action(40_500, Action.Kind.POWER_CUT, 1, 0, 0),
+                new Action(50_000, Action.Kind.FAILOVER, 0, 0, 0),
+                new Action(60_000, Action.Kind.ISOLATE, 1, 0, 0),
+                new Action(61_000, Action.Kind.POWER_ON, 1, 0, 0),
+                new Action(100_000, Action.Kind.HEAL, 1, 0, 0));
+        Simulation.Result result = Simulation.run(new Core(), 2, 2, story);
+        assertThat(result.violation()).isEmpty();
+        assertThat(result.story())
+                .anyMatch(line -> line.contains("a answers failover: DONE"))
+                .noneMatch(line -> line.contains("a g-3: TurnedBack"));
     }
 
     private static void assertEverythingHoldsWithMoves(int schedules) {

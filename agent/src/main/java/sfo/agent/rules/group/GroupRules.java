@@ -181,6 +181,16 @@ public final class GroupRules {
     }
 
     /**
+     * The claim for a failover from a fenced appliance. That one may have taken back a handover while it was cut off, and
+     * must not outrank its successor when it returns.
+     *
+     * @param next the lowest claim above all known ones, which has the generation of an offer
+     */
+    public static Claim aboveATakeBack(Claim next) {
+        return new Claim(next.generation() + 3, next.appliance(), next.id());
+    }
+
+    /**
      * Why a group with a disk that all reach is not served on an operator's bare word while others are silent.
      *
      * @param others the other members

@@ -44,7 +44,8 @@ final class ResumeFlow {
         if (AutoFailoverFlow.delaysResume(t)) {
             return;
         }
-        if (LeaseRenewal.binds(t) && met(t) > t.state().claim().generation()) {
+        long offered = Math.max(t.state().claim().generation(), t.definition().generation()) + 1;
+        if (met(t) > t.state().claim().generation() && (LeaseRenewal.binds(t) || met(t) == offered)) {
             // the volumes have met what was offered to another one: who may take over has to know the claim above that
             // first
             Claim above = new Claim(
@@ -307,8 +308,11 @@ final class ResumeFlow {
             String id = saga.opened().orElseThrow().saga();
             Claim claim = over.opened() ? offer : GroupRules.takenBack(t.state(), offer, t.me.self(), id);
             boolean bound = LeaseRenewal.binds(t);
-            // another one may take over once that lease has run out, and is not outranked by what nobody voted for
-            boolean unvoted = bound && !over.opened() && saga.permitted().isEmpty();
+            // Another appliance may have taken over, after the lease expired or while this one was down. A claim that
+            // nobody voted for must not outrank it.
+            boolean unvoted = (bound || !saga.isOf(t.me.boot()))
+                    && !over.opened()
+                    && saga.permitted().isEmpty();
             if (!superseded && !unvoted && claim.outranks(t.state().claim())) {
                 t.claimMade(claim, over.opened() ? "handed over" : "taken back");
                 if (bound && !over.opened()) {
