@@ -21,8 +21,6 @@ import sfo.protocol.model.Volume;
 /** Both sides of a mirror are compared piece by piece, while one of them changes. */
 @Timeout(60)
 class ReplicaComparerTest {
-    private static final GroupDefinition GROUP =
-            new GroupDefinition("g1", 1, "a", List.of("a", "b"), List.of(), List.of(), List.of());
     private static final Volume TANK = new Volume(
             "tank",
             40L << 20,
@@ -31,6 +29,9 @@ class ReplicaComparerTest {
             Volume.LinkLoss.SOLO,
             7810,
             Map.of("a", "", "b", ""));
+    private static final GroupDefinition GROUP = new GroupDefinition(
+                    "g1", 1, "a", List.of("a", "b"), List.of(), List.of(), List.of())
+            .withVolumes(List.of(TANK));
 
     private final List<Long> here = new ArrayList<>();
     private final List<Long> there = new ArrayList<>();

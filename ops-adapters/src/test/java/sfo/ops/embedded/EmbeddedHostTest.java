@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -24,11 +25,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import sfo.ops.api.Adapter;
+import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.LifeProbe;
 import sfo.protocol.model.Cidr;
+import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
+import sfo.protocol.model.Reason;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
@@ -50,8 +54,20 @@ class EmbeddedHostTest {
     }
 
     @Test
-    void everyKindOfResourceHasItsAdapter() {
-        Set<Class<?>> kinds = new HashSet<>();
+    void aGroupWithASystemdUnitIsRefused() throws HostException {
+        GroupDefinition group = new GroupDefinition("g", 1, "a", List.of("a", "b"), List.of(), List.of(), List.of())
+                .withUnits(List.of("db.service"));
+        assertThat(pair.a.probeUnits(group, Call.within(Duration.ofSeconds(10))))
+                .singleElement()
+                .satisfies(reason -> {
+                    assertThat(reason.code()).isEqualTo("UNIT-UNUSABLE");
+                    assertThat(reason.weight()).isEqualTo(Reason.Weight.BLOCKS);
+                });
+    }
+
+    @Test
+    void everyOtherKindOfResourceHasItsAdapter() {
+        Set<Class<?>> kinds = new HashSet<>(Set.of(Resource.SystemdUnit.class));
         pair.a.adapters().stream().map(Adapter::kind).forEach(kinds::add);
         assertThat(kinds).containsExactlyInAnyOrder(Resource.class.getPermittedSubclasses());
     }
