@@ -82,9 +82,9 @@ class SimulationTest {
         assertThat(tally.automaticFailovers()).as("%s", tally).isGreaterThan(schedules / 4);
     }
 
-    /** Maintenance begins during an automatic failover; a handover fails and its giver is fenced. */
+    /** Maintenance begins during an automatic failover; a giver is fenced or dies, and returns superseded. */
     @ParameterizedTest
-    @ValueSource(longs = {3_000_005_873L, 3_000_015_196L, 3_000_008_365L, 3_000_010_136L})
+    @ValueSource(longs = {3_000_005_873L, 3_000_015_196L, 3_000_008_365L, 3_000_010_136L, 3_000_028_545L})
     void schedulesThatOnceFailedHold(long seed) {
         assertThat(Simulation.run(new Core(), seed).violation()).isEmpty();
     }

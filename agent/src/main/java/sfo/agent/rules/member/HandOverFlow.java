@@ -109,7 +109,12 @@ final class HandOverFlow {
         long deadline = t.in(OPEN_TARGETS.plus(ANSWER));
         t.handOver = t.handOver.giving(
                 new Giving(in.saga(), to, offer, List.of(), false, "", deadline, false, Set.of(), movedBy, false));
-        t.act(new MemberEffect.OpenTargets(offer, t.definition().volumes()));
+        if (t.named()) {
+            t.act(new MemberEffect.OpenTargets(offer, t.definition().volumes()));
+        } else {
+            // Another appliance took over while this one was down. The offer would outrank its claim, with old data.
+            over(t, false, t.heldBy());
+        }
     }
 
     /** When nothing passes any more at a receiver that nobody confirmed. */
