@@ -82,9 +82,10 @@ class SimulationTest {
         assertThat(tally.automaticFailovers()).as("%s", tally).isGreaterThan(schedules / 4);
     }
 
-    /** Maintenance begins during an automatic failover; a giver is fenced or dies, and returns superseded. */
+    /** Maintenance begins during an automatic failover; a giver is fenced or dies, and returns superseded; a clock is set back. */
     @ParameterizedTest
-    @ValueSource(longs = {3_000_005_873L, 3_000_015_196L, 3_000_008_365L, 3_000_010_136L, 3_000_028_545L})
+    @ValueSource(
+            longs = {3_000_005_873L, 3_000_015_196L, 3_000_008_365L, 3_000_010_136L, 3_000_028_545L, 3_000_036_187L})
     void schedulesThatOnceFailedHold(long seed) {
         assertThat(Simulation.run(new Core(), seed).violation()).isEmpty();
     }

@@ -163,6 +163,7 @@ public final class AutoFailoverFlow {
         Instant stoppedAt = FencingFlow.foundOff(a) ? operation.beganAt() : t.now.wall();
         long stopped = FencingFlow.foundOff(a) ? operation.asks() : t.now.nanos();
         Duration silent = t.lastWord(a.from()).map(word -> word.age(stopped)).orElse(HOLD);
+        boolean datable = ReadinessRules.isDatable(t.now.wall(), t.mirrors);
         for (Volume volume : a.group().mirroredVolumes()) {
             Duration unmirrored = t.mirrors.stream()
                     .filter(state -> state.volume().equals(volume.name()) && state.sync() != Sync.REPLICATING)
@@ -170,7 +171,7 @@ public final class AutoFailoverFlow {
                     .map(since -> Duration.between(since, stoppedAt))
                     .findFirst()
                     .orElse(silent.plus(ReadinessRules.STALLS));
-            if (unmirrored.compareTo(HOLD) >= 0 || silent.compareTo(HOLD) >= 0) {
+            if (!datable || unmirrored.compareTo(HOLD) >= 0 || silent.compareTo(HOLD) >= 0) {
                 return Optional.of(new Reason(
                         "MIRROR-BEHIND",
                         Weight.LOSSY,
