@@ -97,7 +97,7 @@ final class MembersCommands {
             description = {
                 "Add an appliance that can take over the group.",
                 "Run this command on the active appliance. Clients are not affected.",
-                "A group with mirrored volumes is limited to two members, because each mirror has two replicas."
+                "In a group with mirrored volumes, the new member is a spare. Only the built-in mirror supports spares."
             },
             footer = {"", "Example: sfo group add g1 c --nic eth0"})
     static final class Add extends Change {

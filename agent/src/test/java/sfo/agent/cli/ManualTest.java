@@ -97,7 +97,7 @@ class ManualTest {
                 // Build output may not exist yet when this test runs.
                 if (REPOSITORY_PATH.matcher(first).matches() && !first.contains("/target/")) {
                     files.add(first);
-                } else if (code.matches("[A-Z][a-z]\\w*(Test|IT)")) {
+                } else if (code.matches("\\w+(Test|IT)") && !code.equals("UNIT")) {
                     tests.add(code);
                 }
             }

@@ -145,11 +145,13 @@ public final class UnitAdapter implements Adapter<SystemdUnit> {
         if ("failed".equals(show(unit, call).get("ActiveState"))) {
             exec.need(call, "systemctl", "reset-failed", "--", unit); // lifts the limit on starts
         }
-        exec.run(call, "systemctl", "start", "--", unit);
+        Exec.Output start = exec.run(call, "systemctl", "start", "--", unit);
         Map<String, String> state = show(unit, call);
         if (!isActive(state)) {
             throw new HostException("unit " + unit + " is " + state.get("ActiveState") + " after its start (result: "
-                    + state.get("Result") + "); for the cause, run: journalctl -u " + ShellWord.of(unit));
+                    + state.get("Result")
+                    + (start.ok() ? "" : "; " + start.err().strip().replaceAll("\\s+", " "))
+                    + "); for the cause, run: journalctl -u " + ShellWord.of(unit));
         }
     }
 

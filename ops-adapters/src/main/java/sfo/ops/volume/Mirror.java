@@ -154,7 +154,7 @@ public interface Mirror {
     default void serves(String group, Volume volume, Call call) throws HostException {}
 
     /**
-     * Sets whether the primary acknowledges no write for ten seconds after it loses its replica, instead of going on alone
+     * Sets whether the primary acknowledges no write for ten seconds after it loses its replica, instead of continuing standalone
      * at once. An automatic failover relies on that. The setting outlasts the agent.
      */
     default void holdAfterLinkLoss(String group, Volume volume, boolean hold) throws HostException {}

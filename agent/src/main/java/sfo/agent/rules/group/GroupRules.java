@@ -181,7 +181,7 @@ public final class GroupRules {
     }
 
     /**
-     * The claim for a failover from a fenced appliance. That one may have taken back a handover while it was cut off, and
+     * The claim for a failover from a fenced appliance. That appliance may have taken back a handover while it was cut off, and
      * must not outrank its successor when it returns.
      *
      * @param next the lowest claim above all known ones, which has the generation of an offer

@@ -38,14 +38,14 @@ public final class AutoFailoverFlow {
 
     public static final String STOPPED = "AUTO-FAILOVER-STOPPED";
 
-    /** Longer than heartbeats are apart. */
+    /** Longer than the heartbeat interval. */
     private static final Duration SILENCE = Duration.ofMillis(1_500);
     /** Each member that could take over waits this much longer than the one before it. */
     private static final Duration TURN = Duration.ofSeconds(4);
     /** A second automatic failover within this time is the last. */
     private static final Duration REPEATED = Duration.ofHours(1);
-    /** After it loses its replica, a primary of such a group acknowledges no write for this long. */
-    private static final Duration HOLD = Duration.ofSeconds(10);
+
+    private static final Duration HOLD = Duration.ofSeconds(AutoFailover.HOLD_SECONDS);
 
     private static final long POLL_MILLIS = 100;
     /** Refusals that mean that the active appliance may be running. They are not failed attempts. */
@@ -144,7 +144,7 @@ public final class AutoFailoverFlow {
                 .isPresent();
     }
 
-    /** The lease and the voters are waited for more closely than the one-second tick allows. */
+    /** Polls for the lease expiry and the votes, because the one-second tick would delay the failover. */
     static void wakeSoon(DecisionContext t) {
         if (isRunning(t) && t.operation.orElseThrow().saga().isEmpty()) {
             t.act(new MemberEffect.WakeIn(POLL_MILLIS));

@@ -125,6 +125,7 @@ final class FailoverFlow {
         Standing standing = t.standing();
         String from = failed(t, f.request().from());
         Claim held = t.state().claim();
+        Optional<Reason> spare = spare(t, t.definition(), from).filter(reason -> reason.weight() == Weight.BLOCKS);
         if (standing == Standing.HOLDS || standing == Standing.SUPERSEDED) {
             t.finish(Answer.refused(
                     "cannot fail over " + t.me.group() + ": " + t.me.self()
@@ -159,13 +160,11 @@ final class FailoverFlow {
                             Weight.BLOCKS,
                             "the active appliance is " + held.appliance() + " (claim " + held.tag() + ")",
                             "run: sfo failover " + t.me.group() + " --from " + held.appliance()))));
-        } else if (spare(t, t.definition(), from)
-                .filter(reason -> reason.weight() == Weight.BLOCKS)
-                .isPresent()) {
+        } else if (spare.isPresent()) {
             t.finish(Answer.refused(
                     "cannot fail over " + t.me.group() + " to " + t.me.self()
                             + ", which is a spare. No changes were made.",
-                    spare(t, t.definition(), from).stream().toList()));
+                    List.of(spare.get())));
         } else if (f.request().fence() && FencingFlow.device(t, from).isEmpty()) {
             t.finish(FencingFlow.none(from));
         } else {

@@ -24,7 +24,7 @@ import sfo.protocol.peer.GroupMessage.Beat;
 /**
  * Changes the member to which the active appliance mirrors.
  *
- * <p>Neither the old nor the new standby may take its copy for current while it is not (I4). So the new one first hears
+ * <p>No standby may treat an outdated replica as current (I4). So the new standby is first told
  * that the primary is standalone. The old mirror then runs until a majority has stored the change: from then on the old
  * standby gets no votes, because a voter votes only under its own version of the definition.
  */

@@ -149,7 +149,7 @@ public final class ReadinessRules {
         if (!in.group().replicas().isEmpty()
                 && ofAnother
                 && List.of(Sync.REPLICATING, Sync.LOST, Sync.CLEAN).contains(state.sync())) {
-            return List.of(wentOn(in, volume, state)); // It is from before that appliance became active.
+            return List.of(wentOn(in, volume, state)); // The replica predates the active appliance.
         }
         boolean bySnapshots = volume.bySnapshots();
         return switch (state.sync()) {

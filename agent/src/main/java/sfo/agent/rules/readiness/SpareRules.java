@@ -56,7 +56,7 @@ public final class SpareRules {
                         .anyMatch(state -> state.volume().equals(volume.name()) && !INCOMPLETE.contains(state.sync())));
     }
 
-    /** The findings of a failover's checks on a spare. If it cannot take over anyway, the state of its copies is no news. */
+    /** The findings of a failover's checks on a spare. Omits those about its replicas if it cannot take over anyway. */
     public static List<Reason> with(Optional<Reason> spare, List<Reason> found) {
         boolean blocks =
                 spare.filter(reason -> reason.weight() == Weight.BLOCKS).isPresent();

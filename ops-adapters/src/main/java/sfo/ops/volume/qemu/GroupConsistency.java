@@ -14,6 +14,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.state.RecordStamps;
+import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Target;
@@ -36,7 +37,7 @@ final class GroupConsistency {
      * After a link broke, so many seconds clients wait for an agent to end the others of the group; it takes about one. Replicas
      * whose links ended within less are of one instant, whatever agents did. Also of a group's only volume: it may get others.
      */
-    static final long HOLD_SECONDS = 10;
+    static final long HOLD_SECONDS = AutoFailover.HOLD_SECONDS;
 
     private static final Duration POLL = Duration.ofMillis(20);
 
