@@ -9,6 +9,7 @@ import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
@@ -22,6 +23,7 @@ import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.group.GroupViews;
 import sfo.protocol.control.Answer;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
 
 /** Starts the scheduled drills of the groups for which this appliance is the standby, one at a time. */
 final class DrillTimer extends AbstractBehavior<DrillTimer.Command> {
@@ -40,6 +42,8 @@ final class DrillTimer extends AbstractBehavior<DrillTimer.Command> {
     private final TimerScheduler<Command> timers;
     private final Map<String, Changed> scheduled = new TreeMap<>();
     private final Set<String> running = new HashSet<>();
+    /** Why each group's due drill was last refused, so that the log says it once. */
+    private final Map<String, String> refusals = new HashMap<>();
 
     static Behavior<Command> create(GroupEnvironment around) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> new DrillTimer(context, timers, around)));
@@ -111,7 +115,16 @@ final class DrillTimer extends AbstractBehavior<DrillTimer.Command> {
         if (c.answer().isEmpty()) {
             getContext().getLog().warn("cannot run the scheduled drill of group {}: {}", c.group(), c.error());
         } else if (c.answer().get().body().isPresent()) {
+            refusals.remove(c.group());
             getContext().getLog().info("{}", c.answer().get().text());
+        } else {
+            String why = c.answer().get().reasons().stream()
+                    .map(Reason::text)
+                    .findFirst()
+                    .orElse(c.answer().get().text());
+            if (!why.equals(refusals.put(c.group(), why))) {
+                getContext().getLog().warn("the scheduled drill of group {} is postponed: {}", c.group(), why);
+            }
         }
         startNext(scheduled.keySet().stream().filter(group -> group.compareTo(c.group()) > 0));
         return this;

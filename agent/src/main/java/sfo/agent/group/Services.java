@@ -205,13 +205,12 @@ public final class Services extends AbstractBehavior<Services.Command> {
     }
 
     private List<Entry> entries() {
-        Instant now = clock.instant();
         List<Entry> entries = new ArrayList<>();
         known.forEach((key, k) -> k.history()
                 .ifPresent(history -> entries.add(new Entry(
                         key.group(),
                         k.service(),
-                        AutoRules.lastStart(history, now),
+                        history.last().map(ServiceRun::started),
                         k.running(),
                         AutoRules.suspended(key.group(), k.service(), unseen(k.service()))
                                 .isPresent()))));
@@ -328,7 +327,7 @@ public final class Services extends AbstractBehavior<Services.Command> {
             Known k = known.get(entry.key());
             ServiceHistory history =
                     k == null ? ServiceHistory.NONE : k.history().orElse(ServiceHistory.NONE);
-            views.add(AutoRules.view(entry, history));
+            views.add(AutoRules.view(entry, history, clock.instant()));
             AutoRules.wrong(entry.group(), entry.service(), history, unseen(entry.service()))
                     .ifPresent(reason -> wrong.computeIfAbsent(entry.group(), g -> new ArrayList<>())
                             .add(reason));

@@ -31,9 +31,6 @@ public final class AutoRules {
     /** They take snapshots, too. */
     private static final List<FileSystem> OWN_CHECKSUMS = List.of(FileSystem.BTRFS, FileSystem.ZFS);
 
-    /** Between those of two appliances, before one is taken to be wrong. */
-    private static final Duration CLOCKS_DIFFER = Duration.ofMinutes(5);
-
     private AutoRules() {}
 
     // --- definitions
@@ -224,11 +221,6 @@ public final class AutoRules {
                 .findFirst());
     }
 
-    /** When its last run began; a time to come was told by a clock that was wrong, and would stop it until then. */
-    public static Optional<Instant> lastStart(ServiceHistory history, Instant now) {
-        return history.last().map(ServiceRun::started).filter(at -> !at.isAfter(now.plus(CLOCKS_DIFFER)));
-    }
-
     /**
      * Why it does not run though it may be due.
      *
@@ -295,13 +287,13 @@ public final class AutoRules {
         return new Views.ServiceView(group, service, state, Optional.empty(), List.of());
     }
 
-    public static Views.ServiceView view(Timetable.Entry entry, ServiceHistory history) {
+    public static Views.ServiceView view(Timetable.Entry entry, ServiceHistory history, Instant now) {
         Views.ServiceState state = entry.running()
                 ? Views.ServiceState.RUNNING
                 : !entry.service().enabled()
                         ? Views.ServiceState.DISABLED
                         : entry.suspended() ? Views.ServiceState.SUSPENDED : Views.ServiceState.WAITING;
-        return new Views.ServiceView(entry.group(), entry.service(), state, entry.due(), history.runs());
+        return new Views.ServiceView(entry.group(), entry.service(), state, entry.due(now), history.runs());
     }
 
     /** Why {@code name} may not run now, though an operator wants it. */

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Invalid;
 
@@ -25,6 +26,9 @@ public final class Timetable {
 
     /** Later than this it was missed: nobody ran it when it was due. */
     static final Duration MISSED = Duration.ofMinutes(2);
+
+    /** The difference between two clocks that is taken for normal. */
+    private static final Duration SKEW = Duration.ofMinutes(5);
 
     private static final Map<String, String> NICKNAMES =
             Map.of("@hourly", "0 * * * *", "@daily", "0 0 * * *", "@weekly", "0 0 * * 0", "@monthly", "0 0 1 * *");
@@ -46,11 +50,9 @@ public final class Timetable {
             return new Key(group, service.name());
         }
 
-        /** Missed runs count as one, which is due since the first of them. */
-        Optional<Instant> due() {
-            Instant since = lastStart.filter(service.since()::isBefore).orElse(service.since());
+        Optional<Instant> due(Instant now) {
             return service.enabled() && !running && !suspended
-                    ? next(service.schedule(), service.zone(), since)
+                    ? Timetable.due(service.schedule(), service.zone(), service.since(), lastStart, now)
                     : Optional.empty();
         }
     }
@@ -84,6 +86,21 @@ public final class Timetable {
     }
 
     /**
+     * When the next run is due. Missed runs count as one, which is due since the first of them. A time in the future was
+     * recorded by a wrong clock, and is ignored: it would suspend the schedule until then.
+     *
+     * @param since when the schedule was set
+     */
+    public static Optional<Instant> due(
+            String schedule, String zone, Instant since, Optional<Instant> lastStart, Instant now) {
+        return Stream.concat(Stream.of(since), lastStart.stream())
+                .filter(time -> !time.isAfter(now.plus(SKEW)))
+                .max(Comparator.naturalOrder())
+                .map(latest -> next(schedule, zone, latest))
+                .orElse(Optional.of(now));
+    }
+
+    /**
      * Never two on one volume at once. What was missed runs one after the other, and only while nothing else does: after a
      * failover, or a pause, all of it may be due.
      */
@@ -93,8 +110,8 @@ public final class Timetable {
         int under = (int) entries.stream().filter(Entry::running).count();
         List<Key> start = new ArrayList<>();
         Optional<Instant> look = Optional.empty();
-        for (Entry entry : inOrder(entries)) {
-            Instant due = entry.due().orElseThrow();
+        for (Entry entry : inOrder(entries, now)) {
+            Instant due = entry.due(now).orElseThrow();
             if (due.isAfter(now)) {
                 look = look.filter(l -> l.isBefore(due)).or(() -> Optional.of(due));
                 continue;
@@ -109,10 +126,10 @@ public final class Timetable {
     }
 
     /** What has been due longest comes first. */
-    private static List<Entry> inOrder(List<Entry> entries) {
+    private static List<Entry> inOrder(List<Entry> entries, Instant now) {
         return entries.stream()
-                .filter(e -> e.due().isPresent())
-                .sorted(Comparator.comparing((Entry e) -> e.due().orElseThrow())
+                .filter(e -> e.due(now).isPresent())
+                .sorted(Comparator.comparing((Entry e) -> e.due(now).orElseThrow())
                         .thenComparing(Entry::group)
                         .thenComparing(e -> e.service().name()))
                 .toList();

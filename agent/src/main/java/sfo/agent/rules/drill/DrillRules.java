@@ -146,9 +146,7 @@ public final class DrillRules {
                 "the failover interfaces, the network, fencing and the votes; to inspect these, run: sfo check "
                         + group.name(),
                 "the promotion of the replicas, and the content of files"));
-        if (group.shares().stream().anyMatch(share -> share.protocol() == Share.Protocol.SMB && !share.guest())) {
-            untested.add("SMB logins: a share that needs a password is only shown to exist");
-        }
+
         group.domain().ifPresent(domain -> untested.add("membership in the domain " + domain.realm()));
         group.byKernel().forEach(server -> untested.add("the kernel's " + server.word() + " server"));
         group.units().forEach(unit -> untested.add("unit " + unit));
@@ -161,11 +159,8 @@ public final class DrillRules {
         return untested;
     }
 
-    /** Missed drills count as one. */
     public static boolean isDue(DrillSchedule schedule, Optional<Drill> last, Instant now) {
-        Instant since =
-                last.map(Drill::started).filter(schedule.since()::isBefore).orElse(schedule.since());
-        return Timetable.next(schedule.schedule(), schedule.zone(), since)
+        return Timetable.due(schedule.schedule(), schedule.zone(), schedule.since(), last.map(Drill::started), now)
                 .filter(due -> !due.isAfter(now))
                 .isPresent();
     }

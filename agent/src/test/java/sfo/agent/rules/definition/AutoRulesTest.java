@@ -232,20 +232,6 @@ class AutoRulesTest {
     }
 
     @Test
-    void aClockThatWasWrongDoesNotStopItForYears() {
-        for (Duration ahead : List.of(Duration.ZERO, Duration.ofMinutes(4))) {
-            assertThat(AutoRules.lastStart(began(NOON.plus(ahead)), NOON)).contains(NOON.plus(ahead));
-        }
-        assertThat(AutoRules.lastStart(began(NOON.plus(Duration.ofDays(365))), NOON))
-                .isEmpty();
-        assertThat(AutoRules.lastStart(ServiceHistory.NONE, NOON)).isEmpty();
-    }
-
-    private static ServiceHistory began(Instant at) {
-        return ServiceHistory.NONE.and(new ServiceRun("a", at, Optional.of(at), ServiceRun.Outcome.DONE, ""));
-    }
-
-    @Test
     void aServiceWhoseDestinationIsOnAnUnseenApplianceIsSuspendedAndShown() {
         Map<String, List<String>> peers = Map.of("b", List.of("10.77.0.12", "10.78.0.12"));
         for (String to : List.of("b:/x", "root@10.78.0.12:/x", "rsync://10.77.0.12/m")) {

@@ -95,6 +95,19 @@ class TimetableTest {
     }
 
     @Test
+    void timesFromAClockThatWasFarAheadDoNotSuspendASchedule() {
+        Instant future = NOON.plus(Duration.ofDays(3_000));
+        assertThat(Timetable.due("@hourly", "UTC", NOON.minusSeconds(5_000), Optional.of(future), NOON))
+                .contains(NOON.minusSeconds(3_600));
+        assertThat(Timetable.due("@hourly", "UTC", future, Optional.empty(), NOON))
+                .contains(NOON);
+        assertThat(Timetable.due("@hourly", "UTC", future, Optional.of(NOON), NOON))
+                .contains(NOON.plusSeconds(3_600));
+        assertThat(Timetable.due("@hourly", "UTC", NOON.plusSeconds(240), Optional.empty(), NOON))
+                .contains(NOON.plusSeconds(3_600));
+    }
+
+    @Test
     void whatHasRunIsNotDueAgain() {
         Timetable.Turn turn = turn(entry("due", "tank", "0 12 * * *", NOON));
         assertThat(turn.start()).isEmpty();
