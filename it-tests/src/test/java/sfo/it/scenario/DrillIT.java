@@ -54,12 +54,20 @@ class DrillIT {
 
     @Test
     void findsFaultsLeavesNothingAndYieldsToAFailover() throws Exception {
-        Labs.assumePossible("debugfs", "tgtd", "mkfs.xfs");
+        Labs.assumePossible("debugfs", "tgtd", "mkfs.xfs", "mkfs.btrfs");
         try (ServedGroup site = new ServedGroup("a", "b")) {
             site.lab.enableHttp();
+            site.lab.separateEtc();
             site.serve("");
             site.must("a", "cdp create demo/disks --size 320M --fs xfs");
-            site.must("a", "target create demo vm --volume disks --size 16M");
+            site.must("a", "cdp create demo/more --size 256M --fs btrfs");
+            site.sh("a", "umask 077; echo 0123456789abcdef >/run/secret");
+            site.must(
+                    "a", "target create demo vm --volume disks --size 16M --chap-user vm-1 --chap-secret /run/secret");
+            site.must("a", "user add demo alice --password /run/secret");
+            site.must("a", "share create demo private --smb --volume more");
+            site.sh("a", "mkdir -m 700 /srv/sfo/demo/more/closed");
+            site.must("a", "share create demo closed --smb --volume more --path closed");
             site.sh("a", "mkdir /srv/sfo/demo/tank/victim; sync");
             site.awaitReady("a", "b");
             assertThat(site.type("a", "drill demo").err()).contains("on b, run: sfo drill demo");
@@ -72,7 +80,12 @@ class DrillIT {
                 String report = site.must("b", "drill demo");
                 System.out.println(report);
                 assertThat(report)
-                        .contains("passed", "Verify 1 iSCSI target", "List the shares with smbclient", "Not tested");
+                        .contains(
+                                "passed",
+                                "Verify 1 iSCSI target",
+                                "List the shares with smbclient",
+                                "Read the LUNs with qemu-io")
+                        .containsPattern("(?s)Not tested.*listing smb:closed:");
                 assertThat(leftovers(site)).isEmpty();
 
                 site.sh("b", "mount --bind /bin/false $(command -v smbd)");
@@ -117,6 +130,9 @@ class DrillIT {
                 assertThat(preEmpted.get().exit()).as("%s", preEmpted.get()).isEqualTo(7);
                 assertThat(leftovers(site)).isEmpty();
                 site.needNothingLost(client);
+                site.sh(
+                        "b",
+                        "ip netns exec $(ls /run/netns | grep demo) smbclient -s /dev/null -U alice%0123456789abcdef -c ls //127.0.0.1/private");
             }
         }
     }

@@ -1,10 +1,12 @@
 package sfo.ops.drill;
 
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -13,11 +15,13 @@ import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.iscsi.StockInitiator;
 import sfo.protocol.control.Drill;
 import sfo.protocol.control.Drill.Outcome;
 import sfo.protocol.control.Progress;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.ResourceNames;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Plan;
@@ -28,6 +32,8 @@ import sfo.protocol.plan.Step;
 final class DrillRun {
     private static final Duration STEP = Duration.ofSeconds(60);
     private static final Duration CHECK = Duration.ofHours(12);
+
+    private static final int NAMED = 5;
 
     private interface Work {
         void run(Call call) throws HostException;
@@ -107,18 +113,14 @@ final class DrillRun {
                     Duration.ofMillis(step.limitMillis()),
                     call -> site.apply(step, address, call));
             if (step.resource() instanceof Resource.AnsweringShares verified) {
-                List<Share> shares = verified.shares();
-                String tool = StockClients.tool(shares.get(0).protocol());
-                if (Exec.find(tool).isEmpty()) {
-                    untested.add("listing the shares with " + tool + ", which is not installed");
-                } else if (shares.stream().anyMatch(StockClients::canList)) {
-                    check(
-                            "list." + step.id(),
-                            "List the shares with " + tool,
-                            List.of(step.id()),
-                            CHECK,
-                            call -> clients.list(site.name, verified.address(), shares, call));
-                }
+                list(step.id(), verified, smbState(plan, verified), clients, untested);
+            } else if (step.resource() instanceof Resource.AnsweringTargets verified) {
+                check(
+                        "read." + step.id(),
+                        "Read the LUNs with " + StockInitiator.TOOL,
+                        List.of(step.id()),
+                        CHECK,
+                        call -> site.initiator().read(verified, call));
             }
         }
         for (Volume volume : site.volumes) {
@@ -129,6 +131,38 @@ final class DrillRun {
                     CHECK,
                     call -> site.checkFileSystem(volume, call));
         }
+    }
+
+    private static Optional<Path> smbState(Plan plan, Resource.AnsweringShares verified) {
+        return plan.steps().stream()
+                .flatMap(step -> step.resource() instanceof Resource.SmbServer server
+                        ? Stream.of(Path.of(server.state()))
+                        : Stream.empty())
+                .filter(state -> verified.shares().get(0).protocol() == Share.Protocol.SMB)
+                .findFirst();
+    }
+
+    private void list(
+            String after,
+            Resource.AnsweringShares verified,
+            Optional<Path> smbState,
+            StockClients clients,
+            List<String> untested) {
+        String tool = StockClients.tool(verified.shares().get(0).protocol());
+        if (Exec.find(tool).isEmpty()) {
+            untested.add("listing the shares with " + tool + ", which is not installed");
+            return;
+        }
+        check("list." + after, "List the shares with " + tool, List.of(after), CHECK, call -> {
+            List<String> denied = clients.list(verified, smbState, call).stream()
+                    .map(ResourceNames::of)
+                    .toList();
+            if (!denied.isEmpty()) {
+                untested.add("listing " + String.join(", ", denied.subList(0, Math.min(denied.size(), NAMED)))
+                        + (denied.size() > NAMED ? " and " + (denied.size() - NAMED) + " more" : "")
+                        + ": the server answered, but the drill has no login that is allowed to");
+            }
+        });
     }
 
     private void check(String id, String title, List<String> after, Duration limit, Work work) {

@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
 import sfo.ops.api.Adapter;
@@ -17,6 +18,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
+import sfo.ops.iscsi.StockInitiator;
 import sfo.ops.network.Namespace;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.RunFiles;
@@ -94,6 +96,10 @@ final class DrillSite {
         return sources;
     }
 
+    StockInitiator initiator() {
+        return new StockInitiator(exec, mountPoints);
+    }
+
     boolean isShortOfSpace() {
         return copies.values().stream().anyMatch(ReplicaCopy::isShortOfSpace);
     }
@@ -117,7 +123,7 @@ final class DrillSite {
     /** Mounting replayed the journal, so a consistent file system has nothing to repair. */
     void checkFileSystem(Volume volume, Call call) throws HostException {
         stopServers(call);
-        Mounts.unmount(exec, mountPoints.apply(name, volume.name()), call);
+        unmount(volume, call);
         String disk = copy(volume).disk().toString();
         Exec.Output result = switch (volume.fileSystem()) {
             case EXT4 -> exec.run(call, "e2fsck", "-f", "-n", disk);
@@ -130,6 +136,22 @@ final class DrillSite {
             throw new HostException("the replica is damaged: "
                     + report.substring(0, Math.min(report.length(), REPORTED_CHARACTERS))
                     + "; to copy it again, on the active appliance run: sfo cdp resync " + group + "/" + volume.name());
+        }
+    }
+
+    /** An older kernel remembers a btrfs copy, and would refuse the replica as an outdated device of that file system. */
+    private void unmount(Volume volume, Call call) throws HostException {
+        Path point = mountPoints.apply(name, volume.name());
+        Optional<Mounts.Mount> btrfs =
+                Mounts.at(point).filter(mount -> mount.type().equals("btrfs"));
+        Mounts.unmount(exec, point, call);
+        if (btrfs.isPresent()) {
+            String device = btrfs.get().source();
+            Exec.Output forgotten = exec.run(call, "btrfs", "device", "scan", "--forget", device);
+            if (!forgotten.ok() && !forgotten.err().contains("No such file")) {
+                throw new HostException("the kernel still knows the copy on " + device + ": "
+                        + forgotten.err().strip());
+            }
         }
     }
 
@@ -156,16 +178,12 @@ final class DrillSite {
         adapter(namespace).revert(namespace, Facts.NOTHING, call);
         for (Volume volume : volumes) {
             Path point = mountPoints.apply(name, volume.name());
-            Mounts.unmount(exec, point, call);
+            unmount(volume, call);
             copy(volume).drop(call);
             removeEmpty(point);
         }
         removeEmpty(mountPoints.apply(name, volumes.get(0).name()).resolveSibling(""));
-        if (volumes.stream().anyMatch(volume -> volume.fileSystem() == Volume.FileSystem.BTRFS)) {
-            // The kernel may remember the copy, and would refuse the replica as an older device of the same file
-            // system.
-            exec.run(call, "btrfs", "device", "scan", "--forget");
-        }
+
         RunFiles.delete(run);
         RunFiles.delete(scratch);
     }

@@ -27,6 +27,7 @@ import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.RunFiles;
+import sfo.ops.share.smb.SmbPasswords;
 import sfo.ops.volume.qemu.QemuMirror;
 import sfo.protocol.control.Drill;
 import sfo.protocol.control.Progress;
@@ -122,7 +123,11 @@ public final class ReplicaDrills implements Drills, AutoCloseable {
         }
         ScheduledFuture<?> watching = watcher.scheduleWithFixedDelay(() -> guardSpace(run), 1, 1, TimeUnit.SECONDS);
         try {
-            Drill drill = run.run(group, plan, untested, new StockClients(parts.exec()));
+            Drill drill = run.run(
+                    group,
+                    plan,
+                    untested,
+                    new StockClients(parts.exec(), new SmbPasswords(parts.exec(), parts.servers()), group));
             if (drill.outcome() != Drill.Outcome.INTERRUPTED) {
                 store(drill);
             }

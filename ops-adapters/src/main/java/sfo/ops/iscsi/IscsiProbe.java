@@ -36,10 +36,9 @@ final class IscsiProbe {
                         () -> {
                             Map<String, String> silent = new LinkedHashMap<>();
                             for (IscsiTarget target : targets) {
-                                boolean local = address.contains(":")
-                                        || !target.clients().isEmpty();
+
                                 ask(
-                                        Cidr.literal("address", local ? ServedTarget.INSIDE : address),
+                                        Cidr.literal("address", portal(address, target)),
                                         target,
                                         target.chapUser()
                                                 .map(user -> new Chap(user, secrets.getOrDefault(target.name(), ""))),
@@ -51,11 +50,20 @@ final class IscsiProbe {
                         call);
     }
 
+    static String portal(String address, IscsiTarget target) {
+        return address.contains(":") || !target.clients().isEmpty() ? ServedTarget.INSIDE : address;
+    }
+
+    static String initiator(IscsiTarget target) {
+        return target.initiators().isEmpty() ? NOBODY : target.initiators().get(0);
+    }
+
     private static void ask(
             InetAddress server, IscsiTarget target, Optional<Chap> chap, Map<String, String> silent, Call call) {
-        String as = target.initiators().isEmpty() ? NOBODY : target.initiators().get(0);
+
         int millis = (int) Math.max(1, Math.min(PATIENCE, call.left().toMillis()));
-        try (Iscsi session = new Iscsi(server, IscsiServerAdapter.PORT, as, target.iqn(), chap, millis)) {
+        try (Iscsi session =
+                new Iscsi(server, IscsiServerAdapter.PORT, initiator(target), target.iqn(), chap, millis)) {
             for (Lun lun : target.luns()) {
                 String said = ask(session, lun);
                 if (!said.isEmpty()) {

@@ -1,0 +1,64 @@
+package sfo.ops.iscsi;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiFunction;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.server.GroupServers;
+import sfo.protocol.model.IscsiTarget;
+import sfo.protocol.model.Lun;
+import sfo.protocol.plan.Resource.AnsweringTargets;
+
+/**
+ * Reads the start and the end of each LUN with QEMU's initiator, which the built-in mirror's packages provide.
+ *
+ * @param mountPoints by group and volume, where the CHAP secrets are
+ */
+public record StockInitiator(Exec exec, BiFunction<String, String, Path> mountPoints) {
+    public static final String TOOL = "qemu-io";
+
+    private static final Duration EACH = Duration.ofSeconds(30);
+    private static final int BLOCK = 4096;
+
+    public void read(AnsweringTargets verified, Call call) throws HostException {
+        for (IscsiTarget target : verified.targets()) {
+            String secret = target.chapUser().isEmpty()
+                    ? ""
+                    : ChapSecrets.of(
+                            target.chapUser().get(),
+                            target.luns().stream()
+                                    .map(lun -> mountPoints.apply(verified.group(), lun.volume()))
+                                    .toList());
+            for (Lun lun : target.luns()) {
+                Exec.Output output = exec.run(
+                        call.atMost(EACH),
+                        GroupServers.inside(verified.group(), command(verified.address(), target, lun)),
+                        secret);
+                if (!output.ok()) {
+                    throw new HostException("target " + target.name() + ", LUN " + lun.number() + ": "
+                            + (output.err() + output.out()).strip().replaceAll("\\s+", " "));
+                }
+            }
+        }
+    }
+
+    /** The secret goes to standard input. No valid name contains a comma. */
+    private static List<String> command(String address, IscsiTarget target, Lun lun) {
+        List<String> command = new ArrayList<>(List.of(TOOL, "--read-only"));
+        String options = "driver=iscsi,transport=tcp,portal=" + IscsiProbe.portal(address, target) + ",target="
+                + target.iqn() + ",lun=" + lun.number() + ",initiator-name=" + IscsiProbe.initiator(target);
+        if (target.chapUser().isPresent()) {
+            command.addAll(List.of("--object", "secret,id=chap,file=/dev/stdin"));
+            options += ",password-secret=chap,user=" + target.chapUser().get();
+        }
+        for (long offset : List.of(0L, lun.bytes() - BLOCK)) {
+            command.addAll(List.of("-c", "read -q " + offset + " " + BLOCK));
+        }
+        command.addAll(List.of("--image-opts", options));
+        return command;
+    }
+}
