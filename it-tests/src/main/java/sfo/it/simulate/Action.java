@@ -75,7 +75,11 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         /** the member {@code other} becomes the standby */
         REPLICA,
         /** on the active appliance: turns automatic failover on again */
-        AUTO_ON
+        AUTO_ON,
+        /** by {@code number} seconds */
+        CLOCK_SET_BACK,
+        /** on the active appliance: adds or removes a unit; {@code number} says which */
+        CHANGE_UNITS
     }
 
     private static final Set<Kind> TYPED = Set.of(
@@ -442,6 +446,38 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         return List.copyOf(all);
     }
 
+    /** Units change shortly before other events. Some schedules then last long enough for a drill to become overdue. */
+    static List<Action> withUnitChanges(Random random, List<Action> story) {
+        List<Action> all = new ArrayList<>(story);
+        for (Action next : story) {
+            if (random.nextInt(4) == 0) {
+                all.add(new Action(
+                        Math.max(0, next.at() - random.nextInt(1_500)), Kind.CHANGE_UNITS, 0, 0, random.nextInt(3)));
+            }
+        }
+        all.sort(Comparator.comparingLong(Action::at));
+        all.add(new Action(all.get(all.size() - 1).at() + (random.nextInt(4) == 0 ? 400_000 : 0), Kind.HEAL, 0, 0, 0));
+        return List.copyOf(all);
+    }
+
+    /** Soon after the mirror may have broken, a clock is set back by about as long as a failover takes. */
+    static List<Action> withClocksSetBack(Random random, List<Action> story, int nodes) {
+        List<Action> all = new ArrayList<>(story);
+        for (Action cut : story) {
+            if (cut.kind() == Kind.CUT || cut.kind() == Kind.ISOLATE) {
+                int node = cut.kind() == Kind.CUT ? cut.other() : random.nextInt(nodes);
+                long at = cut.at() + random.nextInt(12_000);
+                all.add(new Action(at, Kind.CLOCK_SET_BACK, node, 0, 1 + random.nextInt(25)));
+                if (random.nextBoolean()) {
+                    all.add(new Action(at, Kind.KILL_AGENT, node, 0, 0));
+                    all.add(new Action(at + random.nextInt(15_000), Kind.START_AGENT, node, 0, 0));
+                }
+            }
+        }
+        all.sort(Comparator.comparingLong(Action::at));
+        return List.copyOf(all);
+    }
+
     /** Returns when the last link is cut. */
     private static long cutOff(List<Action> all, Random random, long at, int victim, int nodes) {
         long last = at + (random.nextBoolean() ? 0 : random.nextInt(4_000));
@@ -500,7 +536,9 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
                                         Kind.CUT,
                                         Kind.STEPS_FAIL,
                                         Kind.CLOCK_JUMP,
+                                        Kind.CLOCK_SET_BACK,
                                         Kind.CHANGE_TERMS,
+                                        Kind.CHANGE_UNITS,
                                         Kind.CHANGE_MEMBERS,
                                         Kind.CHANGE_INTERFACE,
                                         Kind.DISK_FAILS,

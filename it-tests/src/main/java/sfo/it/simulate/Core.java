@@ -8,8 +8,10 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import sfo.agent.rules.backup.BackupRules;
 import sfo.agent.rules.backup.BadBackup;
+import sfo.agent.rules.drill.DrillRules;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupState;
+import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.member.Decision;
 import sfo.agent.rules.member.Input;
 import sfo.agent.rules.member.Member;
@@ -23,12 +25,16 @@ import sfo.agent.rules.saga.SagaDecision;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.agent.rules.saga.SagaRules;
 import sfo.agent.rules.saga.SagaState;
+import sfo.protocol.control.Drill;
 import sfo.protocol.control.Views.DossierView;
 import sfo.protocol.control.Views.EvidenceView;
 import sfo.protocol.model.BackupHeader;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.DrillSchedule;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Inventory;
 import sfo.protocol.model.Reason;
+import sfo.protocol.plan.Plan;
 
 /** What decides. As it stands the product's own rules; a mutation overrides one of them. */
 class Core {
@@ -80,5 +86,22 @@ class Core {
     /** Whether a primary holds writes back after it loses its replica, in a group with automatic failover. */
     boolean holdsWrites() {
         return true;
+    }
+
+    List<Reason> againstDrill(GroupViews.Known known, String self) {
+        return DrillRules.against(known, self);
+    }
+
+    boolean isDrillDue(DrillSchedule schedule, Optional<Drill> last, Instant now) {
+        return DrillRules.isDue(schedule, last, now);
+    }
+
+    Plan drillPlan(GroupDefinition group, String name, String self, Claim claim) {
+        return DrillRules.plan(group, name, self, claim, volume -> "/srv/" + name + "/" + volume);
+    }
+
+    /** The plan that a saga is opened with. */
+    Plan plan(Plan planned) {
+        return planned;
     }
 }

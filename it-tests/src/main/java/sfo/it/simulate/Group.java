@@ -70,6 +70,9 @@ final class Group {
         if (world.spares && members > 2) {
             main = main.withReplicas(List.of(main.home()));
         }
+        if (World.hasUnitsAndDrills(seed)) {
+            main = Drills.scheduled(Units.added(main), world.wall()).above(0);
+        }
         all.add(new Group(
                 world, 0, world.automatic ? automatic(main, world, seed) : main.on(firstTerms(seed, members))));
         for (int i = 1; i < count(seed); i++) {
@@ -387,6 +390,7 @@ final class Group {
                 && !mirror.isRedundant(active)) {
             throw new World.Violation("redundancy", active.name + " does not mirror to its standby" + of());
         }
+        parts().forEach(part -> part.hands.units.checkAtRest(part == active));
         if (!agrees) {
             throw new World.Violation("I2", active.name + " serves another interface than the one defined" + of());
         }

@@ -35,6 +35,7 @@ final class Hands {
         }
     }
 
+    final Units units;
     private final Part part;
     private final World world;
     private final Map<String, Facts> before = new TreeMap<>();
@@ -54,6 +55,7 @@ final class Hands {
 
     Hands(Part part) {
         this.part = part;
+        this.units = new Units(part);
         this.world = part.world;
         // what was there before the group ever came
         before.put("interface fo0", Facts.of("sysctl", String.valueOf(world.dice(1000))));
@@ -309,6 +311,7 @@ final class Hands {
                 return "the gateway does not answer through an interface whose lease has run out";
             }
         }
+        units.applied(resource);
         if (!resource.isProof()) {
             host.put(resource.title(), Facts.of("is", "applied"));
             changed();
@@ -336,6 +339,7 @@ final class Hands {
     }
 
     private String undo(Step step, Facts was) {
+        units.reverted(step.resource());
         String title = step.resource().title();
         if (step.resource() instanceof Resource.PrimaryVolume p) {
             part.group.mirror.demote(part, was.values());
@@ -385,6 +389,7 @@ final class Hands {
 
     void powerCut() {
         boot++;
+        units.powerCut();
         commands.clear();
         busyUntil.clear();
         host.clear();

@@ -15,9 +15,11 @@ import java.util.function.UnaryOperator;
 import sfo.agent.rules.backup.BackupParts;
 import sfo.agent.rules.backup.BackupRules;
 import sfo.agent.rules.backup.BadBackup;
+import sfo.agent.rules.drill.DrillRules;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.group.GroupState;
+import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.member.Assessment;
 import sfo.agent.rules.member.Decision;
 import sfo.agent.rules.member.HandOver;
@@ -29,18 +31,22 @@ import sfo.agent.rules.member.Memory;
 import sfo.agent.rules.member.Moment;
 import sfo.agent.rules.member.Operation;
 import sfo.agent.rules.member.OperatorRequest;
+import sfo.agent.rules.member.ReplicationEnds;
 import sfo.agent.rules.readiness.LivenessRules.Heard;
 import sfo.agent.rules.readiness.LivenessRules.Probe;
 import sfo.agent.rules.readiness.ReadinessRules;
+import sfo.agent.rules.saga.Planner;
 import sfo.agent.rules.saga.SagaDecision;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.agent.rules.saga.SagaState;
+import sfo.protocol.control.Drill;
 import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.control.Views.DossierView;
 import sfo.protocol.control.Views.EvidenceView;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.BackupHeader;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.DrillSchedule;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Inventory;
 import sfo.protocol.model.MirrorState;
@@ -50,6 +56,10 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.plan.Facts;
+import sfo.protocol.plan.Phase;
+import sfo.protocol.plan.Plan;
+import sfo.protocol.plan.Resource;
+import sfo.protocol.plan.Step;
 
 /** Ways to break the decisions, one at a time: the simulation has to notice each. */
 enum Mutation {
@@ -594,6 +604,58 @@ enum Mutation {
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             return super.member(me, seeing(state, d -> d, Optional.empty()), memory, now, input);
         }
+    }),
+    /** starts the units without waiting for the mounts */
+    START_UNITS_BEFORE_THE_MOUNTS(
+            World.FIRST_WITH_UNITS_AND_DRILLS,
+            notWaiting(step -> step.resource() instanceof Resource.SystemdUnit, "storage.")),
+    /** opens the address without waiting for the units */
+    OPEN_BEFORE_THE_UNITS(
+            World.FIRST_WITH_UNITS_AND_DRILLS, notWaiting(step -> step.phase() == Phase.OPEN, "servers.unit.")),
+    /** runs a drill whatever the state of the replica */
+    DRILL_AN_OLD_REPLICA(World.FIRST_WITH_UNITS_AND_DRILLS, new Core() {
+        @Override
+        List<Reason> againstDrill(GroupViews.Known known, String self) {
+            return DrillRules.isStandby(known.state(), self) ? List.of() : super.againstDrill(known, self);
+        }
+    }),
+    /** runs every step of the failover in a drill */
+    DRILL_THE_WHOLE_PLAN(World.FIRST_WITH_UNITS_AND_DRILLS, new Core() {
+        @Override
+        Plan drillPlan(GroupDefinition group, String name, String self, Claim claim) {
+            return Planner.plan(new Planner.Input(
+                    group,
+                    self,
+                    claim.appliance(),
+                    claim,
+                    Map.of(Group.VOLUME, "/srv/" + name),
+                    List.of(),
+                    List.of(),
+                    Optional.empty()));
+        }
+    }),
+    /** takes a drill for due again after it has run */
+    FORGET_THE_LAST_DRILL(World.FIRST_WITH_UNITS_AND_DRILLS, new Core() {
+        @Override
+        boolean isDrillDue(DrillSchedule schedule, Optional<Drill> last, Instant now) {
+            return super.isDrillDue(schedule, Optional.empty(), now);
+        }
+    }),
+    /** runs no drill until the clock has passed the last one, which a wrong clock may have dated */
+    WAIT_FOR_A_DRILL_IN_THE_FUTURE(World.FIRST_WITH_UNITS_AND_DRILLS, new Core() {
+        @Override
+        boolean isDrillDue(DrillSchedule schedule, Optional<Drill> last, Instant now) {
+            return last.filter(drill -> drill.started().isAfter(now)).isEmpty()
+                    && super.isDrillDue(schedule, last, now);
+        }
+    }),
+    /** trusts the wall clock for the time since replication stopped */
+    TRUST_A_CLOCK_THAT_WAS_SET_BACK(World.FIRST_AUTOMATIC, new Core() {
+        @Override
+        Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
+            Memory forgetful = with(memory, memory.holdersHeard(), memory.operation(), new ReplicationEnds(Map.of()));
+            return super.member(me, state, forgetful, now, input);
+        }
     });
 
     @SuppressWarnings("ImmutableEnumChecker") // a core has no state
@@ -609,6 +671,27 @@ enum Mutation {
     Mutation(long firstSeed, Core core) {
         this.firstSeed = firstSeed;
         this.core = core;
+    }
+
+    /** Plans in which the chosen steps do not wait for the steps whose ID starts with {@code prefix}. */
+    private static Core notWaiting(Predicate<Step> chosen, String prefix) {
+        return new Core() {
+            @Override
+            Plan plan(Plan planned) {
+                List<Step> steps = planned.steps().stream()
+                        .map(s -> new Step(
+                                s.id(),
+                                s.phase(),
+                                s.resource(),
+                                s.after().stream()
+                                        .filter(id -> !chosen.test(s) || !id.startsWith(prefix))
+                                        .toList(),
+                                s.limitMillis(),
+                                s.essential()))
+                        .toList();
+                return new Plan(planned.group(), planned.appliance(), planned.from(), steps);
+            }
+        };
     }
 
     private static Beat saying(Beat b, List<MirrorState> mirrors, Map<String, String> heard) {
@@ -657,6 +740,11 @@ enum Mutation {
     }
 
     private static Memory with(Memory memory, Map<String, Long> heard, Optional<Operation> operation) {
+        return with(memory, heard, operation, memory.replicationEnds());
+    }
+
+    private static Memory with(
+            Memory memory, Map<String, Long> heard, Optional<Operation> operation, ReplicationEnds ends) {
         return new Memory(
                 memory.beats(),
                 memory.marks(),
@@ -665,6 +753,7 @@ enum Mutation {
                 memory.clients(),
                 memory.said(),
                 memory.mirrors(),
+                ends,
                 memory.handOver(),
                 operation,
                 memory.idleSince(),

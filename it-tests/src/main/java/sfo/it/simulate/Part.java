@@ -15,6 +15,7 @@ import sfo.agent.rules.definition.DefinitionRules;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.group.GroupState;
+import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.group.LeaseRules;
 import sfo.agent.rules.member.Decision;
 import sfo.agent.rules.member.Input;
@@ -64,6 +65,7 @@ final class Part {
     final String name;
     final Side side = new Side();
     final Hands hands;
+    private final Drills drills;
 
     /** What is on disk. */
     private GroupState stored = GroupState.EMPTY;
@@ -104,6 +106,7 @@ final class Part {
         this.number = node.number;
         this.name = node.name;
         this.hands = new Hands(this);
+        this.drills = new Drills(this);
         this.me = member("");
         if (world.spares) {
             side.since = Optional.of(world.wall()); // Its backing was created with the volume.
@@ -293,6 +296,7 @@ final class Part {
 
     void agentStarts() {
         hears.clear();
+        drills.agentStarts();
         storing = false;
         unstored = List.of();
         inbox.clear();
@@ -318,6 +322,18 @@ final class Part {
         take(new Input.Tick());
         if (world.interfacesChange && isServing()) {
             saga(state.servingSaga().orElseThrow()).look();
+        }
+        if (state.definition().flatMap(GroupDefinition::drills).isPresent()) {
+            drills.tick(new GroupViews.Known(
+                    state,
+                    standing(),
+                    memory.mirrors(),
+                    List.of(),
+                    List.of(),
+                    Optional.empty(),
+                    "",
+                    Map.of(),
+                    List.of()));
         }
         node.laterAnyway(1_000, this::tick);
     }

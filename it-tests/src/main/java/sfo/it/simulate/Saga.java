@@ -93,7 +93,16 @@ final class Saga {
             openUntil = o.openUntil();
         }
         take(new SagaInput.Open(new SagaEvent.Opened(
-                1, id, o.kind(), o.plan(), o.claim(), boot, o.by().user(), o.by().reason(), o.dossier(), at)));
+                1,
+                id,
+                o.kind(),
+                part.world.core.plan(o.plan()),
+                o.claim(),
+                boot,
+                o.by().user(),
+                o.by().reason(),
+                o.dossier(),
+                at)));
     }
 
     void mayOpen(long until) {

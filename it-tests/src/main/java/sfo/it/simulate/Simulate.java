@@ -26,7 +26,8 @@ public final class Simulate implements Callable<Integer> {
             paramLabel = "S",
             description = "the first; with --seeds 1 its story is told. Seeds from " + World.FIRST_WITH_MOVES
                     + " on add planned moves, from " + World.FIRST_WITH_SPARES + " on have spares, and from "
-                    + World.FIRST_AUTOMATIC + " on fail over automatically")
+                    + World.FIRST_AUTOMATIC + " on fail over automatically. Add " + World.WITH_UNITS_AND_DRILLS
+                    + " to the last two for units and drills")
     private long seed = System.nanoTime() & 0xffffff;
 
     @Option(

@@ -45,6 +45,7 @@ final class Simulation {
             List<Action> actions,
             long events,
             int automaticFailovers,
+            int drills,
             boolean excused,
             boolean unsettled,
             Optional<World.Violation> violation,
@@ -123,7 +124,13 @@ final class Simulation {
         if (members > 2 && (!automatic || random.nextInt(3) == 0)) {
             story = Action.withSpares(random, story, members);
         }
-        return run(core, seed, members, automatic ? Action.unattended(random, story, nodes) : story);
+        if (automatic) {
+            story = Action.unattended(random, story, nodes);
+        }
+        if (automatic && seed % 10 == 9) {
+            story = Action.withClocksSetBack(random, story, nodes);
+        }
+        return run(core, seed, members, World.hasUnitsAndDrills(seed) ? Action.withUnitChanges(random, story) : story);
     }
 
     static Result run(Core core, long seed, int members, List<Action> actions) {
@@ -146,6 +153,7 @@ final class Simulation {
                 actions,
                 world.steps,
                 world.automaticFailovers,
+                world.drills,
                 world.excused,
                 world.unsettled,
                 violation,
@@ -220,6 +228,7 @@ final class Simulation {
                 world.network.heal();
             }
             case CLOCK_JUMP -> node.clockJumps((action.number() - 50) * 80_000L);
+            case CLOCK_SET_BACK -> node.clockJumps(-1_000L * action.number());
             case FLIP_BITS -> node.backups.flipBits();
             case LOSE_BACKUPS -> node.backups.lost();
             case DISK_FAILS -> {
@@ -243,12 +252,8 @@ final class Simulation {
             case CHANGE_INTERFACE -> changeInterface(part.group, action.number());
             case REPLICA -> part.types(planned(group, Requests.Planned.Kind.REPLICA, World.name(action.other())));
             case AUTO_ON ->
-                part.group
-                        .parts()
-                        .filter(Part::isServing)
-                        .findFirst()
-                        .ifPresent(active -> active.types(new OperatorRequest.Change(
-                                d -> d.withAutoFailover(Optional.of(AutoFailover.on(world.wall()))), "on", Node.ROOT)));
+                change(part.group, d -> d.withAutoFailover(Optional.of(AutoFailover.on(world.wall()))), "on");
+            case CHANGE_UNITS -> change(part.group, d -> Units.toggled(d, action.number()), "units changed");
             case GROW -> grow(part.group);
             case MOVE -> part.types(planned(group, Requests.Planned.Kind.MOVE, World.name(action.other())));
             case ADOPT ->
@@ -277,21 +282,22 @@ final class Simulation {
                 Optional.empty(), Optional.of(new Lease(4)), Optional.of(new Lease(5)), Optional.of(new Lease(9)));
         Terms wanted =
                 new Terms(number % 2 == 0 ? List.of(group.world.witnessName) : List.of(), leases.get(number / 2 % 4));
-        group.parts()
-                .filter(Part::isServing)
-                .findFirst()
-                .ifPresent(
-                        part -> part.types(new OperatorRequest.Change(d -> d.towards(wanted), "changed", Node.ROOT)));
+        change(group, d -> d.towards(wanted), "changed");
     }
 
     private static void grow(Group group) {
         UnaryOperator<GroupDefinition> larger = d -> d.volumes().stream()
                 .filter(volume -> !volume.bySnapshots())
                 .reduce(d, (grown, v) -> GrowthRules.withVolumeSize(grown, v.name(), 2 * v.bytes()), (x, y) -> y);
+        change(group, larger, "grown");
+    }
+
+    /** Typed on the active appliance, if there is one. */
+    private static void change(Group group, UnaryOperator<GroupDefinition> change, String done) {
         group.parts()
                 .filter(Part::isServing)
                 .findFirst()
-                .ifPresent(part -> part.types(new OperatorRequest.Change(larger, "grown", Node.ROOT)));
+                .ifPresent(part -> part.types(new OperatorRequest.Change(change, done, Node.ROOT)));
     }
 
     /** Another address, the active appliance's other NIC, or both. */

@@ -10,10 +10,12 @@ final class Tally {
     private final LongAdder unsettled = new LongAdder();
 
     private final LongAdder automatic = new LongAdder();
+    private final LongAdder drills = new LongAdder();
 
     void add(Simulation.Result result) {
         schedules.increment();
         automatic.add(result.automaticFailovers());
+        drills.add(result.drills());
         events.add(result.events());
         excused.add(result.excused() ? 1 : 0);
         unsettled.add(result.unsettled() ? 1 : 0);
@@ -33,10 +35,15 @@ final class Tally {
         return automatic.sum();
     }
 
+    long drills() {
+        return drills.sum();
+    }
+
     @Override
     public String toString() {
         return "%d schedules, %d events; %d had an operator override, %d ended waiting for an operator"
                         .formatted(schedules.sum(), events.sum(), excused.sum(), unsettled.sum())
-                + (automatic.sum() == 0 ? "" : "; " + automatic.sum() + " automatic failovers");
+                + (automatic.sum() == 0 ? "" : "; " + automatic.sum() + " automatic failovers")
+                + (drills.sum() == 0 ? "" : "; " + drills.sum() + " drills");
     }
 }

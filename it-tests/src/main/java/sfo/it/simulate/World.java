@@ -21,6 +21,8 @@ final class World {
 
     static final long FIRST_WITH_SPARES = 2_000_000_000L;
     static final long FIRST_AUTOMATIC = 3_000_000_000L;
+    static final long WITH_UNITS_AND_DRILLS = 500_000_000L;
+    static final long FIRST_WITH_UNITS_AND_DRILLS = FIRST_WITH_SPARES + WITH_UNITS_AND_DRILLS;
     private static final Instant EPOCH = Instant.parse("2026-01-01T00:00:00Z");
     private static final int STORY_LINES = 400;
 
@@ -82,6 +84,7 @@ final class World {
     private long order;
     long steps;
     int automaticFailovers;
+    int drills;
     /** Whether any group was on an operator's word for a while. */
     boolean excused;
     /** Whether any group waits for an operator in the end. */
@@ -147,6 +150,11 @@ final class World {
     /** Two of three schedules with planned actions also change the failover interface. */
     static boolean changesInterfaces(long seed) {
         return hasMoves(seed) && seed < FIRST_WITH_SPARES && seed % 3 != 1;
+    }
+
+    /** The upper half of the seeds with spares, and of those with automatic failover, adds units and drills. */
+    static boolean hasUnitsAndDrills(long seed) {
+        return seed >= FIRST_WITH_SPARES && seed % FIRST_WITH_MOVES >= WITH_UNITS_AND_DRILLS;
     }
 
     static int appliances(long seed, int members) {

@@ -73,6 +73,27 @@ class SimulationTest {
         assertEverythingHoldsInLargerGroups(SCHEDULES / 3);
     }
 
+    @Test
+    void everythingHoldsInAShortRunWithUnitsAndDrills() {
+        assertEverythingHoldsWithUnitsAndDrills(20);
+    }
+
+    @Test
+    @LongTest
+    void everythingHoldsWithUnitsAndDrills() {
+        assertEverythingHoldsWithUnitsAndDrills(SCHEDULES / 10);
+    }
+
+    private static void assertEverythingHoldsWithUnitsAndDrills(int schedules) {
+        Tally tally = new Tally();
+        for (long first : List.of(World.FIRST_WITH_SPARES, World.FIRST_AUTOMATIC)) {
+            assertThat(Simulation.search(new Core(), first + World.WITH_UNITS_AND_DRILLS, schedules, tally)
+                            .map(SimulationTest::story))
+                    .isEmpty();
+        }
+        assertThat(tally.drills()).as("%s", tally).isGreaterThan(schedules);
+    }
+
     private static void assertEverythingHoldsInLargerGroups(int schedules) {
         Tally tally = new Tally();
         for (long first : List.of(World.FIRST_WITH_SPARES, World.FIRST_AUTOMATIC)) {
@@ -85,9 +106,41 @@ class SimulationTest {
     /** Maintenance begins during an automatic failover; a giver is fenced or dies, and returns superseded; a clock is set back. */
     @ParameterizedTest
     @ValueSource(
-            longs = {3_000_005_873L, 3_000_015_196L, 3_000_008_365L, 3_000_010_136L, 3_000_028_545L, 3_000_036_187L})
+            longs = {
+                3_000_005_873L,
+                3_000_015_196L,
+                3_000_008_365L,
+                3_000_010_136L,
+                3_000_028_545L,
+                3_000_036_187L,
+                3_000_000_489L,
+                3_000_003_669L,
+                3_000_007_009L
+            })
     void schedulesThatOnceFailedHold(long seed) {
         assertThat(Simulation.run(new Core(), seed).violation()).isEmpty();
+    }
+
+    /** The standby's agent is down while the primary goes on alone. Its clock later passes the time of the loss again. */
+    @ParameterizedTest
+    @ValueSource(ints = {35, 60, 90})
+    void aClockThatWasSetBackDoesNotMakeAnOldReplicaLookCurrent(int seconds) {
+        List<Action> story = List.of(
+                new Action(5_000, Action.Kind.KILL_AGENT, 1, 0, 0),
+                new Action(5_000, Action.Kind.CUT, 0, 1, Network.STORAGE),
+                new Action(30_000, Action.Kind.POWER_CUT, 0, 0, 0),
+                new Action(31_000, Action.Kind.CLOCK_SET_BACK, 1, 0, seconds),
+                new Action(32_000, Action.Kind.START_AGENT, 1, 0, 0),
+                new Action(5_000 + seconds * 1_000L, Action.Kind.FAILOVER, 1, 0, 0),
+                new Action(120_000, Action.Kind.FAILOVER, 1, 0, 0));
+        for (long seed : List.of(0L, 1L, 2L, 3L)) {
+            Simulation.Result result = Simulation.run(new Core(), seed, 2, story);
+            assertThat(result.violation()).as("seed %d", seed).isEmpty();
+            assertThat(result.story())
+                    .filteredOn(line -> line.contains("b answers failover"))
+                    .hasSize(2)
+                    .allMatch(line -> line.contains("MIRROR-BEHIND"));
+        }
     }
 
     @Test

@@ -162,8 +162,12 @@ public final class AutoFailoverFlow {
         Operation operation = t.operation.orElseThrow();
         Instant stoppedAt = FencingFlow.foundOff(a) ? operation.beganAt() : t.now.wall();
         long stopped = FencingFlow.foundOff(a) ? operation.asks() : t.now.nanos();
-        Duration silent = t.lastWord(a.from()).map(word -> word.age(stopped)).orElse(HOLD);
-        boolean datable = ReadinessRules.isDatable(t.now.wall(), t.mirrors);
+        // The age of a response that an earlier agent received is unknown.
+        Duration silent = t.lastWord(a.from())
+                .filter(word -> word.isAfter(t.idleSince))
+                .map(word -> word.age(stopped))
+                .orElse(HOLD);
+        boolean datable = !t.replicationEnds.isClockSetBack(t.now);
         for (Volume volume : a.group().mirroredVolumes()) {
             Duration unmirrored = t.mirrors.stream()
                     .filter(state -> state.volume().equals(volume.name()) && state.sync() != Sync.REPLICATING)

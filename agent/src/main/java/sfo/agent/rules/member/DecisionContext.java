@@ -47,6 +47,7 @@ final class DecisionContext {
     final Map<String, List<String>> clients;
     final Map<String, List<MirrorState>> said;
     List<MirrorState> mirrors;
+    ReplicationEnds replicationEnds;
     HandOver handOver;
     Optional<Operation> operation;
     long idleSince;
@@ -77,6 +78,7 @@ final class DecisionContext {
         this.clients = new HashMap<>(memory.clients());
         this.said = new HashMap<>(memory.said());
         this.mirrors = memory.mirrors();
+        this.replicationEnds = memory.replicationEnds();
         this.handOver = memory.handOver();
         this.operation = memory.operation();
         this.idleSince = memory.idleSince();
@@ -378,6 +380,7 @@ final class DecisionContext {
                 Map.copyOf(clients),
                 Map.copyOf(said),
                 mirrors,
+                replicationEnds,
                 handOver,
                 operation,
                 idleSince,

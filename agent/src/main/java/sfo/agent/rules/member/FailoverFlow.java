@@ -202,6 +202,11 @@ final class FailoverFlow {
         if (missedHeartbeat && found.stream().noneMatch(reason -> reason.code().equals("MIRROR-BEHIND"))) {
             ReplicaRules.superseded(a.group(), t.state().claim(), t.mirrors).ifPresent(found::add);
         }
+        if (t.replicationEnds.isClockSetBack(t.now)
+                && death(t, a.from()).isEmpty()
+                && found.stream().noneMatch(reason -> reason.code().equals("MIRROR-BEHIND"))) {
+            found.add(ReplicaRules.clockSetBack(a.group().name(), a.from()));
+        }
         return new ArrayList<>(SpareRules.with(spare(t, a.group(), a.from()), found));
     }
 

@@ -19,6 +19,7 @@ import sfo.protocol.peer.GroupMessage.Beat;
  * @param said by appliance, its mirror states when it last served; a primary that becomes standalone reports that while
  *     it can
  * @param mirrors the state of this appliance's replica of each volume
+ * @param replicationEnds when each replica here lost its primary
  * @param idleSince when the agent started or last stopped serving the group, by the monotonic clock
  * @param resumeAfter the earliest time of an automatic resume, by the monotonic clock
  * @param resumesFailed the number of consecutive failed resumes
@@ -41,6 +42,7 @@ public record Memory(
         Map<String, List<String>> clients,
         Map<String, List<MirrorState>> said,
         List<MirrorState> mirrors,
+        ReplicationEnds replicationEnds,
         HandOver handOver,
         Optional<Operation> operation,
         long idleSince,
@@ -64,6 +66,7 @@ public record Memory(
                 Map.of(),
                 Map.of(),
                 List.of(),
+                ReplicationEnds.NONE,
                 HandOver.none(nanos),
                 Optional.empty(),
                 nanos,

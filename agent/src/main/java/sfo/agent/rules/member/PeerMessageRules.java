@@ -337,11 +337,22 @@ final class PeerMessageRules {
     static void mirrors(DecisionContext t, List<MirrorState> states) {
         boolean lost = states.stream().anyMatch(s -> s.sync() == Sync.LOST && !t.mirrors.contains(s));
         t.mirrors = List.copyOf(states);
+        t.replicationEnds = t.replicationEnds.updated(replicas(t), t.now);
         fromVolumes(t);
         if (lost) {
             lookAt(t, t.state().claim().appliance());
         }
         beats(t).forEach(t::act);
+    }
+
+    /** Without the shared disks: those are never behind, however old their record is. */
+    private static List<MirrorState> replicas(DecisionContext t) {
+        return t.mirrors.stream()
+                .filter(state -> t.state().definition().stream()
+                        .flatMap(group -> group.volumes().stream())
+                        .noneMatch(volume -> volume.name().equals(state.volume())
+                                && !volume.kind().hasReplica()))
+                .toList();
     }
 
     /** The volumes that it served remember claims of its own that a lost journal does not. */
@@ -387,7 +398,8 @@ final class PeerMessageRules {
                 && !heard
                 && !t.isHeardElsewhere(in.appliance())
                 && t.now.storable()
-                && ReadinessRules.isDatable(in.at(), t.mirrors)
+                && ReadinessRules.isDatable(in.at(), replicas(t))
+                && !t.replicationEnds.isClockSetBack(t.now)
                 && FailoverFlow.death(t, in.appliance()).isEmpty();
         if (t.exists() && (proves || (known && !in.dead()))) {
             t.store(n -> new GroupEvent.LookedAt(n, in.appliance(), in.dead(), in.at()));

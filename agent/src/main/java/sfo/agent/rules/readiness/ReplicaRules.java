@@ -123,4 +123,14 @@ public final class ReplicaRules {
                 || (volume.kind() instanceof VolumeKind.BuiltIn
                         && !volume.backing().getOrDefault(member, "").isEmpty());
     }
+
+    /** The time of the replicas' loss can no longer be compared with the time at which {@code from} is found down. */
+    public static Reason clockSetBack(String group, String from) {
+        return new Reason(
+                "MIRROR-BEHIND",
+                Weight.LOSSY,
+                "this appliance's clock was set back after replication stopped, so there is no proof that " + from
+                        + " stopped at the same time",
+                "to fail over with the local data, run: sfo failover " + group + " --accept-loss");
+    }
 }

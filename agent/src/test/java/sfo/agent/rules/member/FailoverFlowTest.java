@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static sfo.agent.rules.Sample.NOON;
 import static sfo.agent.rules.Sample.claim;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -256,6 +257,26 @@ class FailoverFlowTest {
         Resource.OpenInterface open = (Resource.OpenInterface)
                 b.opened().order().plan().step("open.fo0").orElseThrow().resource();
         assertThat(open.connections()).as("reset at open").containsExactly("10.1.1.1:700 10.77.0.100:445");
+    }
+
+    @Test
+    void aSharedDiskWithAnOldRecordDoesNotKeepADeathFromBeingRecorded() {
+        OneMember b = OneMember.of("b", GROUP.withVolumes(List.of(Sample.shared("disk"))), A1);
+        b.on(new Input.Mirrors(List.of(new MirrorState(
+                "files", "disk", MirrorState.Role.SECONDARY, A1, Sync.CLEAN, Optional.of(b.wall()), true, 0, "", ""))));
+        b.at(1_000).clockSet(Duration.ofMinutes(-5)).on(new Input.LookedAt("a", true, b.wall()));
+        assertThat(b.events()).hasOnlyElementsOfType(GroupEvent.LookedAt.class).hasSize(1);
+    }
+
+    @Test
+    void settingTheClockBackAfterADeathWasRecordedDoesNotRefuseAFailover() {
+        OneMember b = b();
+        b.on(new Input.Mirrors(List.of(new MirrorState(
+                "files", "tank", MirrorState.Role.SECONDARY, A1, Sync.LOST, Optional.of(b.wall()), 0, "link", ""))));
+        b.at(500).on(new Input.LookedAt("a", true, b.wall()));
+        b.at(60_000).clockSet(Duration.ofMinutes(-5)).wants(OneMember.failover());
+        assertThat(b.proved(OneMember.failover(), "a").opened().order().claim().appliance())
+                .isEqualTo("b");
     }
 
     @Test

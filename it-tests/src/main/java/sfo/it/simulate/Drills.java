@@ -1,0 +1,97 @@
+package sfo.it.simulate;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import sfo.agent.rules.drill.DrillRules;
+import sfo.agent.rules.group.GroupViews;
+import sfo.protocol.control.Drill;
+import sfo.protocol.model.DrillSchedule;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.plan.Plan;
+import sfo.protocol.plan.Resource;
+import sfo.protocol.plan.Step;
+
+/**
+ * The scheduled drills of one appliance: where and when they run, and what their plan touches. Copying and pre-emption
+ * are the adapter's work, and are tested by DrillIT.
+ */
+final class Drills {
+    private static final String NAME = "drill";
+    /** A drill is due every minute. This allows for that minute, for a clock set back by five, and for the timer. */
+    private static final long OVERDUE = 370_000;
+
+    private final Part part;
+    private final World world;
+    private Optional<Drill> last = Optional.empty();
+    private long idleSince;
+
+    Drills(Part part) {
+        this.part = part;
+        this.world = part.world;
+    }
+
+    static GroupDefinition scheduled(GroupDefinition group, Instant now) {
+        return group.withDrills(Optional.of(new DrillSchedule("* * * * *", "UTC", now)));
+    }
+
+    void agentStarts() {
+        idleSince = world.now();
+    }
+
+    void tick(GroupViews.Known known) {
+        GroupDefinition group = known.state().definition().orElseThrow();
+        boolean replica = part.side.role == Role.SECONDARY && part.side.sync == Sync.REPLICATING;
+        if (!replica || !part.node.answers() || !DrillRules.isStandby(known.state(), part.name) || !part.agrees()) {
+            idleSince = world.now();
+        }
+        require(world.now() - idleSince < OVERDUE, "has missed its scheduled drill");
+        if (part.node.answers()
+                && world.core.isDrillDue(group.drills().orElseThrow(), last, part.node.wall())
+                && world.core.againstDrill(known, part.name).isEmpty()) {
+            // The adapter notices a change of the mirror that the member has not been told of yet.
+            if (known.mirrors().equals(List.of(part.side.state(group.name(), Group.VOLUME)))) {
+                require(part.side.sync == Sync.REPLICATING, "drills a replica that is " + part.side.sync);
+                run(group, known);
+            }
+        }
+    }
+
+    private void run(GroupDefinition group, GroupViews.Known known) {
+        require(!part.isOpen(), "drills the volume that it serves");
+        Plan plan = world.core.drillPlan(group, NAME, part.name, known.state().claim());
+        for (Step step : plan.steps()) {
+            require(isHarmless(step.resource()), "runs " + step.id() + " in a drill");
+        }
+        require(plan.step("storage.mount." + Group.VOLUME).isPresent(), "drills without mounting the copy");
+        Instant now = part.node.wall();
+        require(
+                last.filter(before -> before.started().getEpochSecond() / 60 == now.getEpochSecond() / 60
+                                && before.started().isBefore(now))
+                        .isEmpty(),
+                "repeats a scheduled drill");
+        Drill.Outcome outcome = part.side.broken || world.chance(0.2) ? Drill.Outcome.FAILED : Drill.Outcome.PASSED;
+        last = Optional.of(new Drill(group.name(), part.name, outcome, now, 0, List.of(), List.of()));
+        idleSince = world.now();
+        world.drills++;
+        world.tell(part.name + " runs a drill: " + outcome);
+        require(
+                DrillRules.findings(group, last).isEmpty() == (outcome == Drill.Outcome.PASSED),
+                "misreports a drill that " + outcome);
+    }
+
+    /** A simulated group has no shares, so this is all that a drill may create. */
+    private static boolean isHarmless(Resource resource) {
+        return resource.equals(new Resource.GroupHost(NAME))
+                || (resource instanceof Resource.MountedVolume mount
+                        && mount.group().equals(NAME));
+    }
+
+    private void require(boolean holds, String otherwise) {
+        if (!holds) {
+            throw new World.Violation("drills", part.name + " " + otherwise);
+        }
+    }
+}
