@@ -103,7 +103,7 @@ class SimulationTest {
         assertThat(tally.automaticFailovers()).as("%s", tally).isGreaterThan(schedules / 4);
     }
 
-    /** Maintenance begins during an automatic failover; a giver is fenced or dies, and returns superseded; a clock is set back. */
+    /** Maintenance begins during an automatic failover; a giver returns superseded; a clock is set back. */
     @ParameterizedTest
     @ValueSource(
             longs = {
@@ -119,6 +119,24 @@ class SimulationTest {
             })
     void schedulesThatOnceFailedHold(long seed) {
         assertThat(Simulation.run(new Core(), seed).violation()).isEmpty();
+    }
+
+    /** The receiver still reaches its clients. Its permit outlasts the time for which it holds writes back. */
+    @ParameterizedTest
+    @ValueSource(longs = {3_000_000_000L, 3_000_000_002L, 3_000_000_004L})
+    void aReceiverThatIsCutOffDuringAMoveLosesNoWriteWithAutomaticFailover(long seed) {
+        int waited = 0;
+        for (long cut = 5_500; cut < 7_500; cut += 100) {
+            List<Action> story = List.of(
+                    new Action(5_000, Action.Kind.MOVE, 0, 1, 0),
+                    new Action(cut, Action.Kind.CUT_APART, 1, 0, 0),
+                    new Action(cut, Action.Kind.CUT_APART, 1, 2, 0),
+                    new Action(70_000, Action.Kind.HEAL, 0, 0, 0));
+            Simulation.Result result = Simulation.run(new Core(), seed, 2, story);
+            assertThat(result.violation()).as("cut at %d ms", cut).isEmpty();
+            waited += result.story().stream().anyMatch(line -> line.contains("cannot determine whether")) ? 1 : 0;
+        }
+        assertThat(waited).isPositive();
     }
 
     /** The standby's agent is down while the primary goes on alone. Its clock later passes the time of the loss again. */

@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.group.LeaseRules;
 import sfo.agent.rules.member.HandOver.Asking;
 import sfo.agent.rules.member.HandOver.Giving;
 import sfo.agent.rules.saga.SagaInput;
@@ -208,7 +209,7 @@ final class HandOverFlow {
     static void proved(DecisionContext t, Input.Proved in) {
         t.handOver.giving().filter(g -> g.claim().equals(in.permit())).ifPresent(g -> {
             boolean first = g.votes().isEmpty();
-            boolean takesBack = in.dead() && !(g.mayLackWrites() && isDisconnected(t));
+            boolean takesBack = in.dead() && silenceSuffices(t, g);
             if (takesBack) {
                 agreed(t, g, t.me.self());
             } else if (isDisconnected(t)) {
@@ -227,6 +228,19 @@ final class HandOverFlow {
                                 + " is powered off, run: sfo resolve " + t.me.group()));
             }
         });
+    }
+
+    /**
+     * A silent receiver may only be cut off, and a group with a lease or a fence device must survive that. Only a lease
+     * has stopped the receiver by now, and until then it may have acknowledged writes without its mirror.
+     */
+    private static boolean silenceSuffices(DecisionContext t, Giving g) {
+        if (LeaseRules.binds(t.definition())) {
+            return !isDisconnected(t);
+        }
+        return FencingFlow.device(t, g.to()).isEmpty()
+                && t.definition().autoFailover().isEmpty()
+                && !(g.mayLackWrites() && isDisconnected(t));
     }
 
     private static boolean isDisconnected(DecisionContext t) {

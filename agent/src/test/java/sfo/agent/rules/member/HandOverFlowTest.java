@@ -250,6 +250,28 @@ class HandOverFlowTest {
     }
 
     @Test
+    void aSilentReceiverThatOnlyFencingCouldStopIsNotReplacedWithoutAnOperator() {
+        OneMember b = giving().fences("a", "fence_ipmilan");
+        b.at(17_000).tick().on(new Input.Proved(OFFER, true));
+        assertThat(b.told("files-2")).isEmpty();
+        assertThat(b.answer()).satisfies(Says.answer(ExitCode.NEEDS_ATTENTION, "powered off", "sfo resolve files"));
+
+        OneMember leased = giving(LEASED).fences("a", "fence_ipmilan");
+        leased.at(23_250).tick().on(new Input.Proved(OFFER, true));
+        assertThat(outcome(leased))
+                .isEqualTo(new SagaInput.HandedOver(false, "the handover permit expired, and a is confirmed down"));
+    }
+
+    @Test
+    void aLeaseDoesNotProveThatASilentReceiverAcknowledgedNothingAlone() {
+        OneMember b = giving(LEASED);
+        b.on(new Input.Mirrors(List.of(Sample.side(MirrorState.Sync.LOST))));
+        b.at(23_250).tick().on(new Input.Proved(OFFER, true));
+        assertThat(b.told("files-2")).isEmpty();
+        assertThat(b.waitsFor()).contains("sfo resolve files", "missing here");
+    }
+
+    @Test
     void aReceiverThatOutlivedItsMirrorIsNotReplacedWithoutAnOperator() {
         OneMember b = giving();
         b.on(new Input.Mirrors(List.of(Sample.side(MirrorState.Sync.LOST))));
