@@ -346,9 +346,9 @@ final class Group {
         }
     }
 
-    /** All know one claim, its holder serves, and nothing is under way. */
+    /** All are running and know one claim, its holder serves, and nothing is under way. */
     boolean rests() {
-        return parts().filter(Part::hasPart).allMatch(part -> part.agrees() && !part.abstains())
+        return parts().filter(Part::hasPart).allMatch(part -> part.node.answers() && part.agrees() && !part.abstains())
                 && those(Part::isOpen).equals(List.of(anyMember().claim().appliance()));
     }
 

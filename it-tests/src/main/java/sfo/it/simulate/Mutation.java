@@ -656,6 +656,17 @@ enum Mutation {
             Memory forgetful = with(memory, memory.holdersHeard(), memory.operation(), new ReplicationEnds(Map.of()));
             return super.member(me, state, forgetful, now, input);
         }
+    }),
+    /** takes a group back from a silent receiver without considering what it wrote alone */
+    TAKE_BACK_DESPITE_A_LOST_MIRROR(World.FIRST_INTERRUPTED, new Core() {
+        @Override
+        Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
+            Memory seen = input instanceof Input.Proved
+                    ? super.member(me, state, memory, now, new Input.Mirrors(List.of()))
+                            .memory()
+                    : memory;
+            return super.member(me, state, seen, now, input);
+        }
     });
 
     @SuppressWarnings("ImmutableEnumChecker") // a core has no state

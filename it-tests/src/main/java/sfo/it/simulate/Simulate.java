@@ -27,7 +27,8 @@ public final class Simulate implements Callable<Integer> {
             description = "the first; with --seeds 1 its story is told. Seeds from " + World.FIRST_WITH_MOVES
                     + " on add planned moves, from " + World.FIRST_WITH_SPARES + " on have spares, and from "
                     + World.FIRST_AUTOMATIC + " on fail over automatically. Add " + World.WITH_UNITS_AND_DRILLS
-                    + " to the last two for units and drills")
+                    + " to the last two for units and drills. From " + World.FIRST_INTERRUPTED
+                    + " on, faults strike during operations")
     private long seed = System.nanoTime() & 0xffffff;
 
     @Option(

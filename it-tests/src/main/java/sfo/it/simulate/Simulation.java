@@ -68,6 +68,9 @@ final class Simulation {
     static Result run(Core core, long seed) {
         Random random = new Random(seed);
         int members = random.nextInt(3) > 0 ? 2 : 3 + random.nextInt(5);
+        if (seed >= World.FIRST_INTERRUPTED) {
+            return run(core, seed, World.hasWitness(seed) ? 2 : 3, InterruptedOperations.schedule(random));
+        }
         if (seed >= World.FIRST_WITH_SPARES) {
             return runLarger(core, seed, random);
         }

@@ -21,6 +21,7 @@ final class World {
 
     static final long FIRST_WITH_SPARES = 2_000_000_000L;
     static final long FIRST_AUTOMATIC = 3_000_000_000L;
+    static final long FIRST_INTERRUPTED = 4_000_000_000L;
     static final long WITH_UNITS_AND_DRILLS = 500_000_000L;
     static final long FIRST_WITH_UNITS_AND_DRILLS = FIRST_WITH_SPARES + WITH_UNITS_AND_DRILLS;
     private static final Instant EPOCH = Instant.parse("2026-01-01T00:00:00Z");

@@ -96,7 +96,7 @@ class SimulationTest {
 
     private static void assertEverythingHoldsInLargerGroups(int schedules) {
         Tally tally = new Tally();
-        for (long first : List.of(World.FIRST_WITH_SPARES, World.FIRST_AUTOMATIC)) {
+        for (long first : List.of(World.FIRST_WITH_SPARES, World.FIRST_AUTOMATIC, World.FIRST_INTERRUPTED)) {
             assertThat(Simulation.search(new Core(), first, schedules, tally).map(SimulationTest::story))
                     .isEmpty();
         }
