@@ -26,6 +26,7 @@ class DashboardIT extends LabStories {
     private static final String VERDICT = ".verdict h2";
     private static final String NEXT = ".verdict .next code";
     private static final String READINESS = "[aria-label='Failover readiness']";
+    private static final String PROTECTION = "[aria-label='Protection']";
     private static final Path SCREENSHOTS = Path.of("target", "dashboard");
 
     private Browser browser;
@@ -57,6 +58,7 @@ class DashboardIT extends LabStories {
             browser.emulate(1360, 900, "light");
             browser.open("http://" + Browser.HOST + ":7802/");
             showsTheStandby();
+            showsDrillsSparesAndUnits();
             neverSuggestsAnUnsafeFailover();
             showsThePowerCut();
             showsTheFailoverStepByStep();
@@ -75,6 +77,31 @@ class DashboardIT extends LabStories {
         assertThat(browser.count(".drawing .appliance.ok")).isEqualTo(2);
         assertThat(browser.count(NEXT)).isZero();
         screenshot("standby");
+    }
+
+    /** The drill is real. What a pair without systemd cannot have is added to the agent's answers. */
+    private void showsDrillsSparesAndUnits() throws IOException {
+        browser.awaitText(PROTECTION, "Off", "Not scheduled");
+        sfo.awaitDone("b", LIMIT, "drill", Lab.GROUP);
+        browser.awaitText(PROTECTION, "Passed", "on b");
+        browser.evaluate("""
+                void (window.realFetch = fetch, window.fetch = async (url, options) => {
+                  const response = await realFetch(url, options);
+                  if (!String(url).endsWith('status')) return response;
+                  const status = await response.json();
+                  const [group] = status.groups;
+                  Object.assign(group.definition, {
+                    members: ['a', 'b', 'c'], replicas: ['a', 'b'], autoFailover: {}, units: ['postgresql@15-main.service'] });
+                  group.reasons.push({ code: 'AUTO-FAILOVER-STOPPED', weight: 'WARNS', mend: '',
+                    text: 'automatic failover has stopped after two failovers within an hour' });
+                  return Response.json(status);
+                })""");
+        browser.awaitText(PROTECTION, "Spares: c", "Stopped", "postgresql@15-main.service");
+        browser.evaluate("document.querySelector(arguments[0]).scrollIntoView()", PROTECTION);
+        screenshot("protection");
+        assertFitsAPhone("protection-phone");
+        browser.evaluate("void (window.fetch = realFetch, scrollTo(0, 0))");
+        browser.awaitText(PROTECTION, "Off");
     }
 
     /** States that this pair does not reach are made by changing what its agent reported. */
