@@ -229,6 +229,8 @@ public final class Bench implements Callable<Integer> {
             System.err.println("automatic failover, " + run + " of " + runs);
             add(ours.get(0), "ms", Unattended.failover(true), 0);
             add(ours.get(1), "ms", Unattended.failover(false), 0);
+            add("stall when the standby fails, automatic failover on", "ms", Unattended.stall(true), 0);
+            add("stall when the standby fails, automatic failover off", "ms", Unattended.stall(false), 0);
         }
         beside(Peer.KEEPALIVED, 1, List.of());
         beside(Peer.PACEMAKER, 100, ours);

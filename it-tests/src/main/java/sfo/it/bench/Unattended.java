@@ -36,6 +36,25 @@ final class Unattended {
         }
     }
 
+    /** Milliseconds for which a client's write waits after the standby loses power. */
+    static double stall(boolean automatic) throws IOException, InterruptedException {
+        try (ServedGroup site = new ServedGroup("a", "b", NamespaceLab.WITNESS)) {
+            site.serve("--lease 4");
+            if (automatic) {
+                site.must("a", "group set demo --auto-failover on");
+            }
+            try (Workload client = site.lab.writer(PACE)) {
+                client.start();
+                TimeUnit.SECONDS.sleep(3); // until the mirror has the setting
+                long cut = System.nanoTime();
+                site.lab.cutPower("b");
+                TimeUnit.SECONDS.sleep(1); // so that the next success is not that of a write from before the cut
+                site.needNothingLost(client);
+                return client.log().longestGap(cut).toNanos() / 1e6;
+            }
+        }
+    }
+
     /** The number of failovers that began while a's processors and the volume were kept busy. Even a fenced one counts. */
     static long falseFailovers(Duration time) throws IOException, InterruptedException {
         try (ServedGroup site = new ServedGroup("a", "b", NamespaceLab.WITNESS)) {
