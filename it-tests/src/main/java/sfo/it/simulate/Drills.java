@@ -49,8 +49,8 @@ final class Drills {
         }
         require(world.now() - idleSince < OVERDUE, "has missed its scheduled drill");
         if (part.node.answers()
-                && world.core.isDrillDue(group.drills().orElseThrow(), last, part.node.wall())
-                && world.core.againstDrill(known, part.name).isEmpty()) {
+                && world.core.againstDrill(known, part.name).isEmpty()
+                && world.core.isDrillDue(group.drills().orElseThrow(), last, part.node.wall())) {
             // The adapter notices a change of the mirror that the member has not been told of yet.
             if (known.mirrors().equals(List.of(part.side.state(group.name(), Group.VOLUME)))) {
                 require(part.side.sync == Sync.REPLICATING, "drills a replica that is " + part.side.sync);

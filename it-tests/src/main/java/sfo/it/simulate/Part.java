@@ -320,7 +320,7 @@ final class Part {
 
     private void tick() {
         take(new Input.Tick());
-        if (world.interfacesChange && isServing()) {
+        if (world.probes && isServing()) {
             saga(state.servingSaga().orElseThrow()).look();
         }
         if (state.definition().flatMap(GroupDefinition::drills).isPresent()) {

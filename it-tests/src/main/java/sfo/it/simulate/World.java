@@ -62,7 +62,8 @@ final class World {
     final boolean witness;
 
     final String witnessName;
-    final boolean interfacesChange;
+    /** Whether what is served changes, so that the agent's periodic probe has to be simulated. */
+    final boolean probes;
     /** Whether a group of three or more has a mirrored volume. */
     final boolean spares;
     /** Whether failovers are automatic. No operator then vouches for anything, so every invariant holds without excuse. */
@@ -96,7 +97,7 @@ final class World {
         this.random = new Random(seed);
         this.witness = hasWitness(seed);
         this.witnessName = name(members);
-        this.interfacesChange = changesInterfaces(seed);
+        this.probes = changesInterfaces(seed) || hasUnitsAndDrills(seed);
         this.spares = seed >= FIRST_WITH_SPARES;
         this.automatic = seed >= FIRST_AUTOMATIC;
         this.fences = automatic && seed % 3 != 0;
