@@ -146,7 +146,6 @@ public final class DrillRules {
                 "the failover interfaces, the network, fencing and the votes; to inspect these, run: sfo check "
                         + group.name(),
                 "the promotion of the replicas, and the content of files"));
-
         group.domain().ifPresent(domain -> untested.add("membership in the domain " + domain.realm()));
         group.byKernel().forEach(server -> untested.add("the kernel's " + server.word() + " server"));
         group.units().forEach(unit -> untested.add("unit " + unit));
