@@ -15,7 +15,6 @@ import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
-import sfo.ops.iscsi.StockInitiator;
 import sfo.protocol.control.Drill;
 import sfo.protocol.control.Drill.Outcome;
 import sfo.protocol.control.Progress;

@@ -18,7 +18,6 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
-import sfo.ops.iscsi.StockInitiator;
 import sfo.ops.network.Namespace;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.RunFiles;

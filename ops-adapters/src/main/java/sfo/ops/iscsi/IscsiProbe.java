@@ -16,15 +16,13 @@ import sfo.protocol.model.Lun;
 
 /** Asks each disk of a group's targets as an initiator inside the group host: logs in, reads its serial, size and first block. */
 final class IscsiProbe {
-    private static final String NOBODY = IscsiTarget.iqn("probe", "inside");
+
     private static final int PATIENCE = 2000;
 
     private IscsiProbe() {}
 
     /**
-     * What was said instead, by a target's name, or its name and LUN; nothing for those that answer. A target for some
-     * addresses only is asked by loopback, which always may come; so is every one where the address is an IPv6 one, which
-     * can't be reached while its interface is down. One for some initiators only is asked in the name of the first.
+     * What was said instead, by a target's name, or its name and LUN; nothing for those that answer.
      *
      * @param secrets of the CHAP users, by target
      */
@@ -38,7 +36,7 @@ final class IscsiProbe {
                             for (IscsiTarget target : targets) {
 
                                 ask(
-                                        Cidr.literal("address", portal(address, target)),
+                                        Cidr.literal("address", TargetLogin.portal(address, target)),
                                         target,
                                         target.chapUser()
                                                 .map(user -> new Chap(user, secrets.getOrDefault(target.name(), ""))),
@@ -50,20 +48,12 @@ final class IscsiProbe {
                         call);
     }
 
-    static String portal(String address, IscsiTarget target) {
-        return address.contains(":") || !target.clients().isEmpty() ? ServedTarget.INSIDE : address;
-    }
-
-    static String initiator(IscsiTarget target) {
-        return target.initiators().isEmpty() ? NOBODY : target.initiators().get(0);
-    }
-
     private static void ask(
             InetAddress server, IscsiTarget target, Optional<Chap> chap, Map<String, String> silent, Call call) {
 
         int millis = (int) Math.max(1, Math.min(PATIENCE, call.left().toMillis()));
         try (Iscsi session =
-                new Iscsi(server, IscsiServerAdapter.PORT, initiator(target), target.iqn(), chap, millis)) {
+                new Iscsi(server, IscsiServerAdapter.PORT, TargetLogin.initiator(target), target.iqn(), chap, millis)) {
             for (Lun lun : target.luns()) {
                 String said = ask(session, lun);
                 if (!said.isEmpty()) {

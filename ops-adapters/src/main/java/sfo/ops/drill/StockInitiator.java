@@ -1,4 +1,4 @@
-package sfo.ops.iscsi;
+package sfo.ops.drill;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -8,6 +8,7 @@ import java.util.function.BiFunction;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.iscsi.TargetLogin;
 import sfo.ops.server.GroupServers;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
@@ -18,21 +19,19 @@ import sfo.protocol.plan.Resource.AnsweringTargets;
  *
  * @param mountPoints by group and volume, where the CHAP secrets are
  */
-public record StockInitiator(Exec exec, BiFunction<String, String, Path> mountPoints) {
-    public static final String TOOL = "qemu-io";
+record StockInitiator(Exec exec, BiFunction<String, String, Path> mountPoints) {
+    static final String TOOL = "qemu-io";
 
     private static final Duration EACH = Duration.ofSeconds(30);
     private static final int BLOCK = 4096;
 
-    public void read(AnsweringTargets verified, Call call) throws HostException {
+    void read(AnsweringTargets verified, Call call) throws HostException {
         for (IscsiTarget target : verified.targets()) {
-            String secret = target.chapUser().isEmpty()
-                    ? ""
-                    : ChapSecrets.of(
-                            target.chapUser().get(),
-                            target.luns().stream()
-                                    .map(lun -> mountPoints.apply(verified.group(), lun.volume()))
-                                    .toList());
+            String secret = TargetLogin.secret(
+                    target,
+                    target.luns().stream()
+                            .map(lun -> mountPoints.apply(verified.group(), lun.volume()))
+                            .toList());
             for (Lun lun : target.luns()) {
                 Exec.Output output = exec.run(
                         call.atMost(EACH),
@@ -49,8 +48,8 @@ public record StockInitiator(Exec exec, BiFunction<String, String, Path> mountPo
     /** The secret goes to standard input. No valid name contains a comma. */
     private static List<String> command(String address, IscsiTarget target, Lun lun) {
         List<String> command = new ArrayList<>(List.of(TOOL, "--read-only"));
-        String options = "driver=iscsi,transport=tcp,portal=" + IscsiProbe.portal(address, target) + ",target="
-                + target.iqn() + ",lun=" + lun.number() + ",initiator-name=" + IscsiProbe.initiator(target);
+        String options = "driver=iscsi,transport=tcp,portal=" + TargetLogin.portal(address, target) + ",target="
+                + target.iqn() + ",lun=" + lun.number() + ",initiator-name=" + TargetLogin.initiator(target);
         if (target.chapUser().isPresent()) {
             command.addAll(List.of("--object", "secret,id=chap,file=/dev/stdin"));
             options += ",password-secret=chap,user=" + target.chapUser().get();

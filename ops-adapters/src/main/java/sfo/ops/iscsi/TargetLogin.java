@@ -1,0 +1,33 @@
+package sfo.ops.iscsi;
+
+import java.nio.file.Path;
+import java.util.List;
+import sfo.ops.api.HostException;
+import sfo.protocol.model.IscsiTarget;
+
+/** How a client inside the group's network namespace logs in to a target. */
+public final class TargetLogin {
+    private static final String NOBODY = IscsiTarget.iqn("probe", "inside");
+
+    private TargetLogin() {}
+
+    /** Loopback is always admitted, and an IPv6 address cannot be reached while its interface is down. */
+    public static String portal(String address, IscsiTarget target) {
+        return address.contains(":") || !target.clients().isEmpty() ? ServedTarget.INSIDE : address;
+    }
+
+    public static String initiator(IscsiTarget target) {
+        return target.initiators().isEmpty() ? NOBODY : target.initiators().get(0);
+    }
+
+    /**
+     * Empty if the target has no CHAP user.
+     *
+     * @param mounts where the volumes of its LUNs are mounted
+     */
+    public static String secret(IscsiTarget target, List<Path> mounts) throws HostException {
+        return target.chapUser().isEmpty()
+                ? ""
+                : ChapSecrets.of(target.chapUser().get(), mounts);
+    }
+}
