@@ -25,6 +25,7 @@ import sfo.protocol.model.AutoService;
 import sfo.protocol.model.AutoService.Kind;
 import sfo.protocol.model.AutoService.Selection;
 import sfo.testing.LongTest;
+import sfo.testing.Scripts;
 
 /** Auto-tier with real rsync. A script stands in for ssh, and runs the remote command or an rsync daemon locally. */
 @Timeout(120)
@@ -54,8 +55,7 @@ class ArchiveTest {
     }
 
     private void script(String name, String text) throws IOException {
-        Path file = Files.writeString(dir.resolve("bin").resolve(name), "#!/bin/sh\n" + text + "\n");
-        assertThat(file.toFile().setExecutable(true)).isTrue();
+        Scripts.write(dir.resolve("bin").resolve(name), "#!/bin/sh\n" + text + "\n");
     }
 
     private void ssh(String before) throws IOException {

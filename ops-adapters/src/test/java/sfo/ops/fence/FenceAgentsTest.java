@@ -23,6 +23,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.testing.HostTest;
 import sfo.testing.Ports;
+import sfo.testing.Scripts;
 
 /** Real programs: Debian's own dummy, which switches a file, and others that break the agents' rules as some do. */
 @Timeout(120)
@@ -127,9 +128,7 @@ class FenceAgentsTest {
     }
 
     private Path executable(String name, String text) throws IOException {
-        Path file = Files.writeString(folder.resolve(name), text);
-        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
-        return file;
+        return Scripts.write(folder.resolve(name), text);
     }
 
     @Test

@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +26,7 @@ import sfo.protocol.control.Views.StorageView;
 import sfo.protocol.model.Volume;
 import sfo.testing.HostTest;
 import sfo.testing.KernelSupport;
+import sfo.testing.Scripts;
 
 /** On what DRBD 9.22's utilities and zfs-fuse print; the btrfs is a real one. */
 @Timeout(180)
@@ -66,8 +66,7 @@ class StorageScannerTest {
     /** @param cases how a shell answers, by all words of a command */
     private List<StorageView> found(String cases, Call call) throws IOException {
         Path script = folder.resolve("tool");
-        Files.writeString(script, "#!/bin/sh\ncase \"$*\" in\n" + cases + "esac\n");
-        Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Scripts.write(script, "#!/bin/sh\ncase \"$*\" in\n" + cases + "esac\n");
         return new StorageScanner(exec, List.of(script.toString()), folder.resolve("mirrors"))
                 .list(kind -> !kind.equals(Volume.SUBVOLUME), call);
     }

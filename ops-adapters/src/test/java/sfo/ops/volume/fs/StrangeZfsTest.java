@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +19,7 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.ImportedPool;
+import sfo.testing.Scripts;
 
 /** Commands that are missing, hang, print garbage, or refuse in the words of an OpenZFS that this machine does not have. */
 class StrangeZfsTest {
@@ -53,10 +53,9 @@ class StrangeZfsTest {
     /** @param cases how a shell answers, by all words of a command; these are noted in {@code asked} */
     private Zfs zfs(String cases) throws IOException {
         Path script = folder.resolve("tool");
-        Files.writeString(
+        Scripts.write(
                 script,
                 "#!/bin/sh\necho \"$*\" >> " + folder.resolve("asked") + "\ncase \"$*\" in\n" + cases + "esac\n");
-        Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
         return new Zfs(new Exec(), List.of(script.toString()));
     }
 

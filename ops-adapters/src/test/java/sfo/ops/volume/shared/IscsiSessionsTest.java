@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -18,6 +17,7 @@ import sfo.ops.volume.Mirror;
 import sfo.ops.volume.qemu.MirrorRig;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Volume;
+import sfo.testing.Scripts;
 
 /** On exit codes of open-iscsi 2.1.8; {@code vm-testbed lun} has a real target. */
 @Timeout(60)
@@ -48,8 +48,7 @@ class IscsiSessionsTest {
 
     private IscsiSessions answering(String script) throws IOException {
         Path tool = folder.resolve("iscsiadm");
-        Files.writeString(tool, "#!/bin/sh\ncd " + folder + "\necho \"$*\" >>asked\ndisk='" + TARGET + "'\n" + script);
-        Files.setPosixFilePermissions(tool, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Scripts.write(tool, "#!/bin/sh\ncd " + folder + "\necho \"$*\" >>asked\ndisk='" + TARGET + "'\n" + script);
         return new IscsiSessions(new Exec(), tool.toString(), folder.resolve("sessions"));
     }
 

@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -27,6 +26,7 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.PrimaryVolume;
 import sfo.testing.HostTest;
+import sfo.testing.Scripts;
 
 /**
  * A disk with reservations, as {@code sg_persist} 1.46 of a and of b speaks of it. That a real one refuses writes is played by
@@ -104,8 +104,7 @@ class ReservationsTest {
 
     private Reservations answering(String name, String script) throws IOException {
         Path tool = folder.resolve("sg_persist-" + name);
-        Files.writeString(tool, "#!/bin/sh\ncd " + folder.resolve("disk") + "\nme=" + name + "\n" + script);
-        Files.setPosixFilePermissions(tool, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Scripts.write(tool, "#!/bin/sh\ncd " + folder.resolve("disk") + "\nme=" + name + "\n" + script);
         return new Reservations(new Exec(), tool.toString(), folder.resolve("blocks"));
     }
 
