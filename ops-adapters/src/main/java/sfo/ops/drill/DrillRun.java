@@ -159,7 +159,7 @@ final class DrillRun {
             if (!denied.isEmpty()) {
                 untested.add("listing " + String.join(", ", denied.subList(0, Math.min(denied.size(), NAMED)))
                         + (denied.size() > NAMED ? " and " + (denied.size() - NAMED) + " more" : "")
-                        + ": the server answered, but the drill has no login that is allowed to");
+                        + ": the server responded, but denied access");
             }
         });
     }

@@ -84,7 +84,7 @@ final class StockClients {
         return denied;
     }
 
-    /** Users whom the share names come first. */
+    /** Users in the share's "valid users" come first, then the last user who was admitted. */
     private List<String> candidates(Share share, List<String> users) {
         List<String> named =
                 List.of(share.options().getOrDefault("valid users", "").split("[\\s,]+", -1));

@@ -27,11 +27,7 @@ record StockInitiator(Exec exec, BiFunction<String, String, Path> mountPoints) {
 
     void read(AnsweringTargets verified, Call call) throws HostException {
         for (IscsiTarget target : verified.targets()) {
-            String secret = TargetLogin.secret(
-                    target,
-                    target.luns().stream()
-                            .map(lun -> mountPoints.apply(verified.group(), lun.volume()))
-                            .toList());
+            String secret = TargetLogin.secret(verified.group(), target, mountPoints);
             for (Lun lun : target.luns()) {
                 Exec.Output output = exec.run(
                         call.atMost(EACH),

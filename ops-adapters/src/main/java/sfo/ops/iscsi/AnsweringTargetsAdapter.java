@@ -69,12 +69,7 @@ public final class AnsweringTargetsAdapter implements Adapter<AnsweringTargets> 
     private String silent(AnsweringTargets resource, Call call) throws HostException {
         Map<String, String> secrets = new HashMap<>();
         for (IscsiTarget target : resource.targets()) {
-            if (target.chapUser().isPresent()) {
-                List<Path> mounts = target.luns().stream()
-                        .map(lun -> mountPoints.apply(resource.group(), lun.volume()))
-                        .toList();
-                secrets.put(target.name(), ChapSecrets.of(target.chapUser().get(), mounts));
-            }
+            secrets.put(target.name(), TargetLogin.secret(resource.group(), target, mountPoints));
         }
         Map<String, String> silent =
                 IscsiProbe.silent(resource.group(), resource.address(), resource.targets(), secrets, call);

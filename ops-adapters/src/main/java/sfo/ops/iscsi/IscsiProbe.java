@@ -16,7 +16,6 @@ import sfo.protocol.model.Lun;
 
 /** Asks each disk of a group's targets as an initiator inside the group host: logs in, reads its serial, size and first block. */
 final class IscsiProbe {
-
     private static final int PATIENCE = 2000;
 
     private IscsiProbe() {}
@@ -34,7 +33,6 @@ final class IscsiProbe {
                         () -> {
                             Map<String, String> silent = new LinkedHashMap<>();
                             for (IscsiTarget target : targets) {
-
                                 ask(
                                         Cidr.literal("address", TargetLogin.portal(address, target)),
                                         target,
@@ -50,7 +48,6 @@ final class IscsiProbe {
 
     private static void ask(
             InetAddress server, IscsiTarget target, Optional<Chap> chap, Map<String, String> silent, Call call) {
-
         int millis = (int) Math.max(1, Math.min(PATIENCE, call.left().toMillis()));
         try (Iscsi session =
                 new Iscsi(server, IscsiServerAdapter.PORT, TargetLogin.initiator(target), target.iqn(), chap, millis)) {

@@ -2,6 +2,7 @@ package sfo.ops.iscsi;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.BiFunction;
 import sfo.ops.api.HostException;
 import sfo.protocol.model.IscsiTarget;
 
@@ -23,9 +24,13 @@ public final class TargetLogin {
     /**
      * Empty if the target has no CHAP user.
      *
-     * @param mounts where the volumes of its LUNs are mounted
+     * @param mountPoints by group and volume
      */
-    public static String secret(IscsiTarget target, List<Path> mounts) throws HostException {
+    public static String secret(String group, IscsiTarget target, BiFunction<String, String, Path> mountPoints)
+            throws HostException {
+        List<Path> mounts = target.luns().stream()
+                .map(lun -> mountPoints.apply(group, lun.volume()))
+                .toList();
         return target.chapUser().isEmpty()
                 ? ""
                 : ChapSecrets.of(target.chapUser().get(), mounts);

@@ -146,6 +146,9 @@ public final class DrillRules {
                 "the failover interfaces, the network, fencing and the votes; to inspect these, run: sfo check "
                         + group.name(),
                 "the promotion of the replicas, and the content of files"));
+        if (group.shares().stream().anyMatch(share -> share.protocol() == Share.Protocol.SMB && !share.guest())) {
+            untested.add("the users' real SMB passwords");
+        }
         group.domain().ifPresent(domain -> untested.add("membership in the domain " + domain.realm()));
         group.byKernel().forEach(server -> untested.add("the kernel's " + server.word() + " server"));
         group.units().forEach(unit -> untested.add("unit " + unit));
