@@ -32,6 +32,10 @@ import sfo.protocol.peer.PeerMessage;
  * it against a release, and {@link ReleasedInterfaceTest} against the current build.
  */
 public final class PublicInterface {
+    /** The first release has no such list. */
+    static final String DOCUMENTED_NAMES = "documented-names";
+
+    private static final Pattern CODE_SPAN = Pattern.compile("`([^`]+)`");
     private static final Pattern API = Pattern.compile("sfo\\.(protocol|config\\.load|ops\\.api)\\..*");
     private static final Pattern REASON_CODE =
             Pattern.compile("(?<=\")[A-Z]{2,}(-[A-Z]+)+(?=\")|(?<=Reason\\(\\s{0,80}\")[A-Z]+(?=\")");
@@ -60,7 +64,23 @@ public final class PublicInterface {
                 "manifests",
                 manifests(),
                 "java-api",
-                javaApi());
+                javaApi(),
+                DOCUMENTED_NAMES,
+                documentedNames(sources));
+    }
+
+    /** Settings keys, metrics, alert kinds, webhook fields and HTTP routes: the first column of the manual's tables. */
+    private static Set<String> documentedNames(Path sources) throws IOException {
+        Set<String> names = new TreeSet<>();
+        for (String page : List.of("settings", "metrics", "monitoring")) {
+            Path file = sources.resolve("agent/docs/" + page + ".md");
+            for (String line : Files.exists(file) ? Files.readAllLines(file) : List.<String>of()) {
+                if (line.startsWith("| `")) {
+                    CODE_SPAN.matcher(line.split("\\|")[1]).results().forEach(name -> names.add(page + " " + name.group(1)));
+                }
+            }
+        }
+        return names;
     }
 
     private static Set<String> commands() {

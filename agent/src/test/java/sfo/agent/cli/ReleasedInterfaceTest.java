@@ -5,24 +5,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
+import sfo.testing.Released;
 
 /** Nothing that a release offered is removed or renamed. The lists were written by that release: do not edit them. */
 class ReleasedInterfaceTest {
-    private static final Path RELEASE = Path.of("../it-tests/releases/07dbb01");
-
     @TestFactory
     Stream<DynamicTest> everythingReleasedStillExists() throws IOException {
-        return new PublicInterface()
-                .lists(Path.of("..")).entrySet().stream()
-                        .map(current -> DynamicTest.dynamicTest(
-                                current.getKey(),
-                                () -> assertThat(Files.readAllLines(RELEASE.resolve(current.getKey() + ".txt")))
+        Map<String, Set<String>> current = new PublicInterface().lists(Path.of(".."));
+        return Stream.of(Released.values())
+                .flatMap(release -> current.entrySet().stream().filter(list -> release != Released.V0_1_0_SNAPSHOT || !list.getKey().equals(PublicInterface.DOCUMENTED_NAMES))
+                        .map(list -> DynamicTest.dynamicTest(
+                                release + " " + list.getKey(),
+                                () -> assertThat(Files.readAllLines(release.fixture(list.getKey() + ".txt")))
                                         .isNotEmpty()
-                                        .filteredOn(line -> !current.getValue().contains(line))
-                                        .as("released %s that no longer exist", current.getKey())
-                                        .isEmpty()));
+                                        .filteredOn(line -> !list.getValue().contains(line))
+                                        .as("%s of %s that no longer exist", list.getKey(), release)
+                                        .isEmpty())));
     }
 }

@@ -13,9 +13,18 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
+import sfo.testing.Released;
 
 /** The example settings of a release load with the same meaning, including the keys that it shows as comments. */
+@ParameterizedClass
+@EnumSource(Released.class)
 class ReleasedSettingsTest {
+    @Parameter
+    Released release;
+
     @TempDir
     Path folder;
 
@@ -24,7 +33,7 @@ class ReleasedSettingsTest {
             Files.setPosixFilePermissions(
                     Files.createFile(folder.resolve(file)), PosixFilePermissions.fromString("rw-------"));
         }
-        String example = Files.readString(Path.of("../it-tests/releases/07dbb01/sfo-example.conf"));
+        String example = Files.readString(release.fixture("sfo-example.conf"));
         return SettingsFile.load(Files.writeString(folder.resolve("sfo.conf"), edit.apply(example)));
     }
 

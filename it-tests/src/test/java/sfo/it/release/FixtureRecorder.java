@@ -4,23 +4,26 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import sfo.agent.lab.Lab;
 import sfo.agent.lab.NamespaceLab;
 import sfo.agent.lab.Sfo;
 import sfo.it.harness.Appliance;
 import sfo.it.harness.Pair;
-import sfo.protocol.json.Json;
+import sfo.it.vm.DrbdFixtureRecorder;
+import sfo.testing.Released;
 
 /** Runs a release's agents and saves what they store. Called by {@code it-tests/bin/pin-release}. */
 public final class FixtureRecorder {
     private final Release release;
     private final Path out;
+    private final boolean format2;
 
     private FixtureRecorder(Release release, Path out) {
         this.release = release;
         this.out = out;
+        this.format2 = !out.endsWith(Released.V0_1_0_SNAPSHOT.commit);
     }
 
     /** Arguments: the release's built checkout, and the output directory. */
@@ -29,20 +32,23 @@ public final class FixtureRecorder {
         recorder.recordPair("normal");
         recorder.recordPair("failed-over");
         recorder.recordMirror();
+        if (recorder.format2) {
+            recorder.recordAutomaticFailover();
+            DrbdFixtureRecorder.main(arguments);
+        }
     }
 
     /** Archives an embedded pair after a power cut of both appliances, with what the active one reported last. */
     private void recordPair(String state) throws Exception {
         Path folder = Files.createTempDirectory("sfo-fixture");
         try (Pair pair = Pair.off(folder)) {
-            String keys = folder.resolve("keys").toString();
-            Release.run(List.of("rm", "-r", keys));
-            Release.run(List.of(release.launcher().toString(), "agent", "keys", "--out", keys, "a", "b"));
-            pair.all.forEach(appliance -> appliance.useBuild(release.checkout()));
-            pair.serve();
+            serve(pair, folder);
             pair.a.must("target", "create", Pair.GROUP, "disk", "--volume", "tank", "--size", "16M");
             pair.a.must("auto", "create", Pair.GROUP, "scrub", "--scrub", "--volume", "tank", "--at", "@monthly");
             pair.a.must("auto", "disable", "scrub");
+            if (format2) {
+                editUntilCompacted(pair);
+            }
             pair.a.must("backup", "now");
             Appliance active = pair.a;
             if (state.equals("normal")) {
@@ -51,32 +57,65 @@ public final class FixtureRecorder {
                 pair.failedOver();
                 active = pair.b;
             }
-            pair.write("records", state);
-            Files.writeString(
-                    folder.resolve("reported.json"),
-                    Json.text(Map.of(
-                            "group", pair.group(active),
-                            "history", active.must("history").json(),
-                            "backups", active.must("backup", "list").json())));
-            pair.all.forEach(Appliance::kill);
-            pair.all.forEach(pair::cutPower);
-            Release.run(List.of(
-                    "tar",
-                    "-czSf",
-                    out.resolve(state + ".tar.gz").toString(),
-                    "-C",
-                    folder.toString(),
-                    "--exclude=reserve*",
-                    "--exclude=*.so",
-                    "--exclude=ca.key",
-                    "reported.json",
-                    "keys",
-                    "world",
-                    "a/data",
-                    "b/data"));
+            archive(pair, active, folder, state);
         } finally {
             Release.run(List.of("rm", "-rf", folder.toString()));
         }
+    }
+
+    /** Three members after an automatic failover to b, which has moved the replica to the spare c. */
+    private void recordAutomaticFailover() throws Exception {
+        Path folder = Files.createTempDirectory("sfo-fixture");
+        try (Pair three = Pair.off(folder, "a", "b", "c")) {
+            serve(three, folder, "--lease", "4");
+            three.a.must("group", "set", Pair.GROUP, "--auto-failover", "on");
+            three.a.must("backup", "now");
+            three.until("b is ready", three::isNormal);
+            three.cutPower(three.a);
+            three.until("b serves", () -> three.serves(three.b));
+            three.until("c has the replica", () -> three.replicating(three.appliance("c"), "SECONDARY"));
+            archive(three, three.b, folder, "automatic");
+        } finally {
+            Release.run(List.of("rm", "-rf", folder.toString()));
+        }
+    }
+
+    private void serve(Pair pair, Path folder, String... options) throws Exception {
+        String keys = folder.resolve("keys").toString();
+        Release.run(List.of("rm", "-r", keys));
+        List<String> command = new ArrayList<>(List.of(release.launcher().toString(), "agent", "keys", "--out", keys));
+        pair.all.forEach(appliance -> command.add(appliance.name()));
+        Release.run(command);
+        pair.all.forEach(appliance -> appliance.useBuild(release.checkout()));
+        pair.serve(options);
+    }
+
+    private static void editUntilCompacted(Pair pair) throws Exception {
+        for (int edit = 0; edit < 55; edit++) {
+            pair.a.must("share", "create", Pair.GROUP, "passing", "--nfs", "--volume", "tank");
+            pair.a.must("share", "destroy", Pair.GROUP, "passing", "-y");
+        }
+        for (Appliance appliance : pair.all) {
+            Release.run(List.of(
+                    "grep",
+                    "-rqi",
+                    "compacted",
+                    appliance.data().resolve("journal").toString()));
+        }
+    }
+
+    private void archive(Pair pair, Appliance active, Path folder, String state) throws Exception {
+        pair.write("records", state);
+        Fixtures.writeReport(
+                folder,
+                pair.group(active),
+                active.must("history").json(),
+                active.must("backup", "list").json());
+        pair.all.forEach(Appliance::kill);
+        pair.all.forEach(pair::cutPower);
+        List<String> directories = new ArrayList<>(List.of("world"));
+        pair.all.forEach(appliance -> directories.add(appliance.name() + "/data"));
+        Fixtures.pack(folder, out.resolve(state + ".tar.gz"), directories);
     }
 
     /** Saves the records of a real mirror in each role, and the claim file on its volume. */

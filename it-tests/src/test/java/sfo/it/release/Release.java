@@ -10,15 +10,13 @@ import sfo.agent.lab.Sfo;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.testing.Released;
 
 /** A built checkout of a released commit. */
 record Release(Path checkout) {
-    static final String COMMIT = "07dbb01";
-    static final Path FIXTURES = Path.of("releases", COMMIT);
-
-    static Release build() throws HostException {
+    static Release build(Released released) throws HostException {
         return new Release(Path.of(
-                run(List.of(Path.of("bin/build-release").toAbsolutePath().toString(), COMMIT))
+                run(List.of(Path.of("bin/build-release").toAbsolutePath().toString(), released.commit))
                         .strip()));
     }
 

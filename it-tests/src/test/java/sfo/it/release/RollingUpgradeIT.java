@@ -6,10 +6,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import sfo.agent.lab.Lab;
 import sfo.agent.lab.NamespaceLab;
 import sfo.agent.lab.Sfo;
@@ -20,8 +20,9 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
+import sfo.testing.Released;
 
-/** Upgrades a pair from the released build, one member at a time, while an NFS client writes. */
+/** Upgrades a pair from each release, one member at a time, while an NFS client writes. */
 @HostTest
 @Tag("I4")
 @Tag("I5")
@@ -33,10 +34,9 @@ class RollingUpgradeIT {
     private NamespaceLab lab;
     private Sfo sfo;
 
-    @BeforeEach
-    void theReleaseServes() throws Exception {
+    private void serveWith(Released released) throws Exception {
         Labs.assumePossible("git", "mkfs.xfs", "mkfs.btrfs");
-        release = Release.build();
+        release = Release.build(released);
         lab = NamespaceLab.make(false);
         sfo = new Sfo(lab);
         release.serve(lab);
@@ -49,18 +49,21 @@ class RollingUpgradeIT {
         }
     }
 
-    @Test
-    void theActiveApplianceIsUpgradedFirst() throws Exception {
-        upgradeInOrder("b", "a");
+    @ParameterizedTest
+    @EnumSource
+    void theActiveApplianceIsUpgradedFirst(Released released) throws Exception {
+        upgradeInOrder(released, "b", "a");
     }
 
-    @Test
+    @ParameterizedTest
+    @EnumSource
     @LongTest
-    void theStandbyIsUpgradedFirst() throws Exception {
-        upgradeInOrder("a", "b");
+    void theStandbyIsUpgradedFirst(Released released) throws Exception {
+        upgradeInOrder(released, "a", "b");
     }
 
-    private void upgradeInOrder(String first, String second) throws Exception {
+    private void upgradeInOrder(Released released, String first, String second) throws Exception {
+        serveWith(released);
         try (Workload client = lab.nfsClient("n", "records")) {
             client.start();
             awaitWrite(client);
@@ -76,19 +79,16 @@ class RollingUpgradeIT {
             sfo.awaitMirrors("a", "b", LIMIT);
             awaitWrite(client);
 
-            // The release cannot take over any group without mkfs.xfs.
-            Release.run(lab.inside(
-                    second,
-                    List.of(
-                            "mount",
-                            "--bind",
-                            "/dev/null",
-                            Exec.find("mkfs.xfs").orElseThrow().toString())));
             String create = "group create other --member a --member b --home " + first
                     + " --nic a=eth0 --nic b=eth0 --address 10.77.0.101/24 --gateway 10.77.0.254 -y --json";
-            Exec.Output refused = releasedClient(first, create);
-            assertThat(refused.exit()).as("%s", refused).isEqualTo(3);
-            assertThat(refused.out()).contains("upgrade the agent on " + second);
+            if (released == Released.V0_1_0_SNAPSHOT) {
+                // That release cannot take over any group without mkfs.xfs.
+                String tool = Exec.find("mkfs.xfs").orElseThrow().toString();
+                Release.run(lab.inside(second, List.of("mount", "--bind", "/dev/null", tool)));
+                Exec.Output refused = releasedClient(first, create);
+                assertThat(refused.exit()).as("%s", refused).isEqualTo(3);
+                assertThat(refused.out()).contains("upgrade the agent on " + second);
+            }
 
             upgrade(second, client);
             sfo.awaitDone("b", LIMIT, "check", Lab.GROUP);

@@ -5,13 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import sfo.it.harness.Appliance;
 import sfo.it.harness.Pair;
-import sfo.protocol.json.Json;
+import sfo.testing.Released;
 
 /** The current agents boot from the journals, config backups, keys and volumes that a release left on disk. */
 @Timeout(240)
@@ -19,13 +20,13 @@ class StoredByReleaseIT {
     @TempDir
     Path folder;
 
-    @Test
-    void aNormalPairServesAndFailsOver() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void aNormalPairServesAndFailsOver(Released release) throws Exception {
         try (Pair pair = Pair.off(folder)) {
-            bootAndCompare(pair, "normal", pair.a);
+            bootAndCompare(release, pair, "normal", pair.a);
             pair.until("the pair is normal", pair::isNormal);
-            assertThat(JsonOutput.fields(pair))
-                    .containsAll(Files.readAllLines(Release.FIXTURES.resolve("json-output.txt")));
+            assertThat(JsonOutput.fields(pair)).containsAll(Files.readAllLines(release.fixture("json-output.txt")));
 
             pair.cutPower(pair.a);
             pair.b.must("failover", Pair.GROUP);
@@ -33,10 +34,11 @@ class StoredByReleaseIT {
         }
     }
 
-    @Test
-    void aFailedOverPairServesAndFailsBack() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void aFailedOverPairServesAndFailsBack(Released release) throws Exception {
         try (Pair pair = Pair.off(folder)) {
-            bootAndCompare(pair, "failed-over", pair.b);
+            bootAndCompare(release, pair, "failed-over", pair.b);
             pair.until("an undo is possible", pair::mayGoHome);
 
             pair.b.must("undo", Pair.GROUP);
@@ -45,18 +47,45 @@ class StoredByReleaseIT {
         }
     }
 
-    private void bootAndCompare(Pair pair, String state, Appliance active) throws Exception {
-        Release.run(List.of(
-                "tar",
-                "-xzof",
-                Release.FIXTURES.resolve(state + ".tar.gz").toAbsolutePath().toString(),
-                "-C",
-                folder.toString()));
-        JsonNode reported = Json.MAPPER.readTree(folder.resolve("reported.json").toFile());
+    @Test
+    void aGroupWithASpareKeepsFailingOverAutomatically() throws Exception {
+        try (Pair three = Pair.off(folder, "a", "b", "c")) {
+            bootAndCompare(Released.V0_1_0, three, "automatic", three.b);
+            Appliance standby = three.appliance("c");
+            three.until(
+                    "c is ready",
+                    () -> three.replicating(standby, "SECONDARY")
+                            && standby.sfo("check", Pair.GROUP).exit() == 0);
+
+            three.cutPower(three.b);
+            three.until("c serves", () -> three.serves(standby));
+            assertThat(three.read("records")).isEqualTo("automatic");
+        }
+    }
+
+    /** An embedded appliance reads these records, but cannot serve them. */
+    @Test
+    void aGroupWithManagedDrbdUsersAndUnitsIsRead() throws Exception {
+        try (Pair pair = Pair.off(folder)) {
+            JsonNode reported = Fixtures.unpack(Released.V0_1_0.fixture("drbd.tar.gz"), folder);
+            assertThat(reported.at("/group/definition").toString()).contains("drbd:sfo-demo.tank", "alice", "ledger");
+            pair.all.forEach(Appliance::start);
+            pair.until("both agents are up", pair::allUp);
+            compare(pair, pair.b, reported);
+            assertThat(pair.group(pair.a).path("definition")).isEqualTo(reported.at("/group/definition"));
+        }
+    }
+
+    private void bootAndCompare(Released release, Pair pair, String state, Appliance active) throws Exception {
+        JsonNode reported = Fixtures.unpack(release.fixture(state + ".tar.gz"), folder);
         pair.all.forEach(Appliance::start);
         pair.until(active.name() + " serves again", () -> pair.serves(active));
 
         assertThat(pair.read("records")).isEqualTo(state);
+        compare(pair, active, reported);
+    }
+
+    private static void compare(Pair pair, Appliance active, JsonNode reported) {
         assertThat(pair.group(active).path("definition")).isEqualTo(reported.at("/group/definition"));
         assertThat(reported.path("history").findValuesAsText("started"))
                 .isNotEmpty()

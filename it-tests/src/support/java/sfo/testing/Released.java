@@ -1,0 +1,20 @@
+package sfo.testing;
+
+import java.nio.file.Path;
+
+/** The releases that the current build must stay compatible with. */
+public enum Released {
+    V0_1_0_SNAPSHOT("07dbb01"),
+    V0_1_0("4f505b09");
+
+    public final String commit;
+
+    Released(String commit) {
+        this.commit = commit;
+    }
+
+    /** A file that {@code it-tests/bin/pin-release} recorded, as seen from a module's directory. */
+    public Path fixture(String name) {
+        return Path.of("../it-tests/releases", commit, name).toAbsolutePath();
+    }
+}

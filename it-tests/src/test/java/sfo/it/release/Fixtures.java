@@ -1,0 +1,38 @@
+package sfo.it.release;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import sfo.ops.api.HostException;
+import sfo.protocol.json.Json;
+
+/** Archives of what the appliances of a release stored, with what the active appliance reported last. */
+public final class Fixtures {
+    private static final String REPORTED = "reported.json";
+
+    private Fixtures() {}
+
+    public static void writeReport(Path folder, JsonNode group, JsonNode history, JsonNode backups) throws IOException {
+        Files.writeString(
+                folder.resolve(REPORTED), Json.text(Map.of("group", group, "history", history, "backups", backups)));
+    }
+
+    /** Packs the report, the keys and the given directories below {@code folder}. */
+    public static void pack(Path folder, Path archive, List<String> directories) throws HostException {
+        List<String> tar = new ArrayList<>(List.of("tar", "-czSf", archive.toString(), "-C", folder.toString()));
+        tar.addAll(List.of("--exclude=reserve*", "--exclude=*.so", "--exclude=ca.key", "--exclude=lost+found"));
+        tar.addAll(List.of(REPORTED, "keys"));
+        tar.addAll(directories);
+        Release.run(tar);
+    }
+
+    /** Returns the report. */
+    static JsonNode unpack(Path archive, Path folder) throws HostException, IOException {
+        Release.run(List.of("tar", "-xzof", archive.toString(), "-C", folder.toString()));
+        return Json.MAPPER.readTree(folder.resolve(REPORTED).toFile());
+    }
+}
