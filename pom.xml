@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>sfo</groupId>
   <artifactId>simple-failover</artifactId>
-  <version>0.1.0</version>
+  <version>0.2.0</version>
   <packaging>pom</packaging>
   <name>simple-failover</name>
   <description>Failover agent for storage appliances</description>
@@ -487,6 +487,19 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <!-- Tests that are not run are not compiled, unless -Dmaven.test.skip=false is given too -->
+    <profile>
+      <id>without-tests</id>
+      <activation>
+        <property>
+          <name>skipTests</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+      </properties>
     </profile>
     <profile>
       <id>native-access</id>
