@@ -6,16 +6,21 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.UniqueId;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 
 /**
- * Appends the tier, outcome, name and skip reason of each test, separated by tabs, to the file named by
- * {@code sfo.outcomes}. {@code it-tests/bin/test-summary} evaluates the files of all modules.
+ * Appends the tier, outcome, name and detail of each test, separated by tabs, to the file named by {@code sfo.outcomes}.
+ * The detail is the reason for a skip, or the value of {@code sfo.only} that repeats a test that timed out.
+ * {@code it-tests/bin/test-summary} evaluates the files of all modules.
  */
 public final class OutcomeLog implements TestExecutionListener {
     private final Map<String, Tier> tiers = new ConcurrentHashMap<>();
@@ -38,7 +43,13 @@ public final class OutcomeLog implements TestExecutionListener {
                     append(test, "passed", "");
                 }
             }
-            case FAILED -> append(test, "failed", "");
+            case FAILED -> {
+                if (result.getThrowable().filter(OutcomeLog::isOnlyTimeout).isPresent()) {
+                    append(test, "timeout", selector(test.getUniqueIdObject()));
+                } else {
+                    append(test, "failed", "");
+                }
+            }
             case ABORTED -> {
                 Throwable cause = result.getThrowable().orElseThrow();
                 append(
@@ -47,6 +58,23 @@ public final class OutcomeLog implements TestExecutionListener {
                         String.valueOf(cause.getMessage()));
             }
         }
+    }
+
+    /** Checks that run after a test attach their failures as suppressed exceptions. Those are not timeouts. */
+    static boolean isOnlyTimeout(Throwable failure) {
+        boolean timedOut = Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                .anyMatch(cause -> cause instanceof TimeoutException || cause instanceof ConditionTimeoutException);
+        return timedOut
+                && Stream.of(failure.getSuppressed())
+                        .allMatch(other -> !(other instanceof AssertionError) || isOnlyTimeout(other));
+    }
+
+    /** {@code Class#method}, or only the class if it failed outside a test. */
+    static String selector(UniqueId test) {
+        return test.getSegments().stream()
+                .filter(segment -> segment.getType().matches("class|method|test-factory|test-template"))
+                .map(segment -> segment.getValue().replaceAll("\\(.*", "").replaceAll(".*\\.", ""))
+                .collect(Collectors.joining("#"));
     }
 
     /** A dynamic test has no tags, and takes the tier of its factory. */

@@ -13,8 +13,9 @@ import org.junit.platform.engine.support.descriptor.MethodSource;
 import org.junit.platform.launcher.PostDiscoveryFilter;
 
 /**
- * Selects the tiers listed in {@code sfo.tiers}. If {@code sfo.slice} is set, the long tier is limited to that line of
- * {@code it-tests/slices.txt}. A test named with {@code -Dtest} or {@code -Dit.test} runs whatever its tier.
+ * Selects the tiers listed in {@code sfo.tiers}. If {@code sfo.slice} is set, the long tier is limited to that slice of
+ * {@code it-tests/slices.txt}. {@code sfo.only} limits the selection further, to a comma-separated list of classes and
+ * {@code Class#method} names. A test named with {@code -Dtest} or {@code -Dit.test} runs whatever its tier.
  */
 public final class TierFilter implements PostDiscoveryFilter {
     private final Properties properties;
@@ -33,13 +34,13 @@ public final class TierFilter implements PostDiscoveryFilter {
     public FilterResult apply(TestDescriptor test) {
         if (test.getSource().orElse(null) instanceof MethodSource method) {
             String topLevelClass = method.getClassName().replaceAll(".*\\.|\\$.*", "");
-            return FilterResult.includedIf(selects(Tier.of(test.getTags()), topLevelClass));
+            return FilterResult.includedIf(selects(Tier.of(test.getTags()), topLevelClass, method.getMethodName()));
         }
         // ArchUnit rules are fields. JUnit removes an excluded class only if it has no children.
-        return FilterResult.includedIf(!test.isTest() || selects(Tier.QUICK, ""));
+        return FilterResult.includedIf(!test.isTest() || selects(Tier.QUICK, "", ""));
     }
 
-    boolean selects(Tier tier, String testClass) {
+    boolean selects(Tier tier, String testClass, String method) {
         String tiers = properties.getProperty("sfo.tiers");
         if (tiers == null) {
             return true; // started by an IDE or by the VM testbed
@@ -47,23 +48,32 @@ public final class TierFilter implements PostDiscoveryFilter {
         if (properties.containsKey("test") || properties.containsKey("it.test")) {
             return tier != Tier.VM;
         }
+        List<String> names = List.of(testClass + "#" + method, testClass);
         // The slice is looked up in every run, so that a long test in no slice is noticed at once.
-        boolean inSlice = tier != Tier.LONG || isInSlice(testClass);
-        return inSlice && List.of(tiers.split(",")).contains(tier.tag());
+        boolean inSlice = tier != Tier.LONG || isInSlice(names);
+        String only = properties.getProperty("sfo.only");
+        return inSlice
+                && List.of(tiers.split(",")).contains(tier.tag())
+                && (only == null || Stream.of(only.split(",")).anyMatch(names::contains));
     }
 
-    private boolean isInSlice(String testClass) {
-        try (Stream<String> lines = Files.lines(slices)) {
-            String slice = lines.filter(line -> !line.startsWith("#"))
+    /** An entry for the method takes precedence over the entry for its class. */
+    private boolean isInSlice(List<String> names) {
+        List<List<String>> lines;
+        try {
+            lines = Files.readAllLines(slices).stream()
+                    .filter(line -> !line.startsWith("#"))
                     .map(line -> List.of(line.split("\\s+")))
-                    .filter(columns -> columns.contains(testClass))
-                    .map(columns -> columns.get(0))
-                    .findFirst()
-                    .orElseThrow(() -> new IllegalStateException(
-                            testClass + " has long tests that CI would never run. Add it to " + slices));
-            return properties.getProperty("sfo.slice", slice).equals(slice);
+                    .toList();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+        String slice = names.stream()
+                .flatMap(name -> lines.stream().filter(columns -> columns.contains(name)))
+                .map(columns -> columns.get(0))
+                .findFirst()
+                .orElseThrow(() -> new IllegalStateException(
+                        names.get(0) + " is a long test that CI would never run. Add its class to " + slices));
+        return properties.getProperty("sfo.slice", slice).equals(slice);
     }
 }

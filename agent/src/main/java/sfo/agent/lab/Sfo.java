@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 import sfo.ops.exec.Exec;
 import sfo.protocol.json.Json;
@@ -28,8 +29,7 @@ public final class Sfo {
     public String must(String appliance, String... words) throws IOException {
         Exec.Output output = type(appliance, List.of(words));
         if (!output.ok()) {
-            throw new IOException("on " + appliance + ", sfo " + String.join(" ", words) + " exited with "
-                    + output.exit() + ":\n" + (output.out() + output.err()).strip() + "\n" + endOfLog(appliance));
+            throw new IOException(failure(appliance, output, words));
         }
         return output.out();
     }
@@ -44,7 +44,15 @@ public final class Sfo {
             }
             pause(asked, "sfo " + String.join(" ", words));
         }
-        must(appliance, words);
+        Exec.Output last = type(appliance, List.of(words));
+        if (!last.ok()) {
+            throw new IOException(failure(appliance, last, words), new TimeoutException());
+        }
+    }
+
+    private String failure(String appliance, Exec.Output output, String... words) throws IOException {
+        return "on " + appliance + ", sfo " + String.join(" ", words) + " exited with " + output.exit() + ":\n"
+                + (output.out() + output.err()).strip() + "\n" + endOfLog(appliance);
     }
 
     /** Longer where an answer takes long: a slow machine would do nothing else but answer. */
@@ -97,8 +105,10 @@ public final class Sfo {
         JsonNode last = status(appliance);
         while (!wanted.test(last)) {
             if (System.nanoTime() > deadline) {
-                throw new IOException("on " + appliance + ", timed out after " + limit.toSeconds() + " s waiting until "
-                        + what + "; status: " + last + "\n" + endOfLog(appliance));
+                throw new IOException(
+                        "on " + appliance + ", timed out after " + limit.toSeconds() + " s waiting until " + what
+                                + "; status: " + last + "\n" + endOfLog(appliance),
+                        new TimeoutException());
             }
             if (!lab.agentRuns(appliance)) {
                 throw new IOException("the agent of " + appliance + " has exited\n" + endOfLog(appliance));

@@ -18,6 +18,7 @@ import java.util.NavigableSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import sfo.agent.lab.Lab;
 import sfo.agent.lab.NamespaceLab;
@@ -283,8 +284,12 @@ final class VmLab implements Lab {
         while (!Files.exists(console)
                 || !Files.readString(console, StandardCharsets.ISO_8859_1).contains("READY")) {
             if (!agentRuns(appliance) || System.nanoTime() > deadline) {
-                throw new IOException("machine " + appliance + " does not start; its console says:\n"
-                        + (Files.exists(console) ? Files.readString(console, StandardCharsets.ISO_8859_1) : "nothing"));
+                throw new IOException(
+                        "machine " + appliance + " does not start; its console says:\n"
+                                + (Files.exists(console)
+                                        ? Files.readString(console, StandardCharsets.ISO_8859_1)
+                                        : "nothing"),
+                        agentRuns(appliance) ? new TimeoutException() : null);
             }
             pause();
         }

@@ -6,7 +6,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -24,7 +27,8 @@ import sfo.protocol.json.Json;
             "0:done, no acknowledged write lost, and the survivor's host as it was",
             "1:otherwise",
             "2:wrong words",
-            "75:this machine can't; it says what it lacks"
+            "75:this machine can't; it says what it lacks",
+            "124:a step timed out"
         })
 public final class VmTestbed implements Callable<Integer> {
     enum Scenario {
@@ -152,7 +156,10 @@ public final class VmTestbed implements Callable<Integer> {
             return wrote && report.lost().isEmpty() && report.differences().isEmpty() ? 0 : 1;
         } catch (IOException e) {
             System.err.println("vm-testbed: " + e.getMessage());
-            return 1;
+            return Stream.<Throwable>iterate(e, Objects::nonNull, Throwable::getCause)
+                            .anyMatch(TimeoutException.class::isInstance)
+                    ? 124
+                    : 1;
         }
     }
 }

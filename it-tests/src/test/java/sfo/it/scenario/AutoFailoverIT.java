@@ -1,7 +1,6 @@
 package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -13,6 +12,7 @@ import sfo.agent.lab.Workload;
 import sfo.it.bench.ServedGroup;
 import sfo.it.harness.Labs;
 import sfo.testing.HostTest;
+import sfo.testing.Invariants;
 import sfo.testing.LongTest;
 
 /** Automatic failover of a pair with a witness and a lease, under a writing client. */
@@ -28,7 +28,7 @@ class AutoFailoverIT {
     private static final String ON = "group set demo --auto-failover on";
 
     private static void staysOnA(ServedGroup site, long generation, Duration time) {
-        await().during(time).atMost(time.plusSeconds(30)).until(() -> site.generation("b") == generation);
+        Invariants.holdsFor(time, "no failover starts", () -> site.generation("b") == generation);
     }
 
     private static void nft(ServedGroup site, String command) throws IOException {

@@ -1,12 +1,12 @@
 package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -26,6 +26,7 @@ import sfo.it.harness.WallClock;
 import sfo.it.harness.WireWatch;
 import sfo.protocol.peer.GroupMessage;
 import sfo.testing.HostTest;
+import sfo.testing.Invariants;
 import sfo.testing.LongTest;
 
 /** I1, I4, I7 where wall clocks are an hour off, or jump: leases and permits never look at them. */
@@ -71,10 +72,9 @@ class ClockIT {
     }
 
     private void servesForLongerThanALease(String appliance) {
-        await(appliance + " is confirmed again and again")
-                .during(LEASE.plusSeconds(3))
-                .atMost(Duration.ofSeconds(60))
-                .until(() -> pair.onTheWire().equals(List.of(appliance)));
+        Callable<Boolean> serves = () -> pair.onTheWire().equals(List.of(appliance));
+        pair.until(appliance + " serves", serves);
+        Invariants.holdsFor(LEASE.plusSeconds(3), appliance + " renews its lease", serves);
     }
 
     @ParameterizedTest

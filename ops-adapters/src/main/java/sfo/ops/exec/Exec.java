@@ -112,7 +112,7 @@ public final class Exec {
             StringBuilder err = new StringBuilder();
             for (Process process : processes) {
                 if (!process.waitFor(call.left().toMillis() + 1, TimeUnit.MILLISECONDS)) {
-                    throw new HostException("timed out while running " + words);
+                    throw new HostException("timed out while running " + words, new TimeoutException());
                 }
                 exit = process.exitValue() == 0 ? exit : process.exitValue();
             }

@@ -53,6 +53,7 @@ import sfo.protocol.model.Volume.Mode;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.MirroredVolume;
 import sfo.testing.HostTest;
+import sfo.testing.Invariants;
 
 /** What becomes of a mirror whose link breaks, whose sides return, and whose claims grow old. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -360,10 +361,10 @@ class MirrorLinkTest {
         appender.forget();
         rig.cut();
         int then = appender.acknowledged();
-        Awaitility.await("writes stay held after the connection has timed out")
-                .during(QemuVolume.SILENCE.multipliedBy(2))
-                .atMost(Duration.ofMinutes(1))
-                .until(() -> appender.acknowledged() <= then + 1);
+        Invariants.holdsFor(
+                QemuVolume.SILENCE.multipliedBy(2),
+                "writes stay held after the connection has timed out",
+                () -> appender.acknowledged() <= then + 1);
         Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> appender.acknowledged() > then + 200);
         System.out.printf("stall without agents %d ms%n", appender.longest().toMillis());
 
@@ -382,10 +383,7 @@ class MirrorLinkTest {
         rig.a.await(volume, Sync.BLOCKED);
         rig.b.await(volume, Sync.LOST);
         int then = appender.acknowledged();
-        Awaitility.await()
-                .during(Duration.ofSeconds(2))
-                .atMost(Duration.ofSeconds(20))
-                .until(() -> appender.acknowledged() == then);
+        Invariants.holdsFor(Duration.ofSeconds(2), "no write is acknowledged", () -> appender.acknowledged() == then);
         rig.heal();
         rig.a.await(volume, Sync.REPLICATING);
         rig.b.await(volume, Sync.REPLICATING);
