@@ -15,7 +15,7 @@ import sfo.ops.exec.Tools;
 import sfo.ops.iscsi.ServedTarget.Disk;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
-import sfo.ops.server.RunFiles;
+import sfo.ops.server.ServerLogs;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.IscsiServer;
@@ -121,7 +121,7 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
         try {
             change(control, wanted, seen, call);
         } catch (HostException e) {
-            throw new HostException(e.getMessage() + "; tgtd output: " + RunFiles.tail(server.file("output.log")), e);
+            throw new HostException(e.getMessage() + "; " + ServerLogs.quote(server.folder()), e);
         }
     }
 
@@ -131,11 +131,7 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
         String socket = "TGT_IPC_SOCKET=" + server.file("control");
         servers.start(server, List.of("env", socket, "tgtd", "--foreground", "--nr_iothreads", THREADS), seen, call);
         servers.awaitListening(server, PORT, call);
-        while (!control.isReady(call)) {
-            call.check("waiting for the iSCSI server of " + server.group() + " to accept commands: "
-                    + RunFiles.tail(server.file("output.log")));
-            RunFiles.pause();
-        }
+        servers.await(server, () -> "accept commands", () -> control.isReady(call), call);
     }
 
     private static void change(TgtControl control, List<ServedTarget> wanted, List<Path> mounts, Call call)

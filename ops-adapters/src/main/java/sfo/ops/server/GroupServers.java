@@ -19,7 +19,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
@@ -35,11 +38,16 @@ import sfo.protocol.model.Names;
  * restarted agent finds them again and is not misled by a stale or reused process id.
  */
 public final class GroupServers {
+    private static final Logger LOG = LoggerFactory.getLogger(GroupServers.class);
     private static final Path RUN = Path.of("/run");
     /** Within which a server's command begins, or never does. */
     private static final Duration START = Duration.ofSeconds(10);
-    /** How often the processes of a server that starts are looked at. */
-    private static final Duration LOOKS = Duration.ofMillis(100);
+    /** Each poll takes processor time that a starting server needs. */
+    private static final Duration POLL = Duration.ofMillis(8);
+
+    private static final Duration CONNECT = Duration.ofMillis(100);
+    /** Holds the ID of the server's main process; see {@code private-view.sh}. */
+    private static final String BEGUN = "begun";
 
     /**
      * One server of one group.
@@ -114,7 +122,7 @@ public final class GroupServers {
         }
         try {
             Files.createDirectories(server.file("run"));
-            Files.deleteIfExists(server.file("begun"));
+            Files.deleteIfExists(server.file(BEGUN));
         } catch (IOException e) {
             throw new HostException("cannot create " + server.file("run") + ": " + e.getMessage(), e);
         }
@@ -333,7 +341,7 @@ public final class GroupServers {
         Namespace.of(server.group())
                 .call(
                         () -> {
-                            awaitConnection(server, port, call);
+                            await(server, () -> "listen on port " + port, () -> connects(port), call);
                             return port;
                         },
                         call);
@@ -341,36 +349,45 @@ public final class GroupServers {
         watch(server, found(server));
     }
 
-    private void awaitConnection(Server server, int port, Call call) throws HostException {
-        Path log = server.file("output.log");
+    /** A condition that a server is about to meet. */
+    @FunctionalInterface
+    public interface Condition {
+        boolean holds() throws HostException;
+    }
+
+    /**
+     * Waits for a server that is starting or reloading.
+     *
+     * @param goal completes "waiting for the server to"
+     * @throws HostException quoting the server's logs, as soon as its main process exits or when the time runs out
+     */
+    public void await(Server server, Supplier<String> goal, Condition condition, Call call) throws HostException {
         long patience = System.nanoTime() + START.toNanos();
-        long lookAt = System.nanoTime() + LOOKS.toNanos();
-        List<ProcessHandle> known = List.of();
-        while (!connects(port)) {
-            // seldom: to look for its processes among all takes time that the server needs to start
-            if (System.nanoTime() > lookAt) {
-                lookAt += LOOKS.toNanos();
-                // before that none of its processes can be found: a busy machine takes its time to start one
-                boolean begun = Files.exists(server.file("begun")) || System.nanoTime() > patience;
-                known = still(server, known);
-                if (known.isEmpty()) {
-                    known = found(server);
-                }
-                if (known.isEmpty() && begun) {
-                    throw new HostException(server.unit() + " exited before listening on port " + port + ": "
-                            + RunFiles.tail(log) + " (see " + log + ")");
-                }
-                call.check("waiting for " + server.unit() + " to listen on port " + port + ": " + RunFiles.tail(log));
+        while (!condition.holds()) {
+            // Without a recorded main process, the command has not begun yet or an earlier release started it.
+            if (hasExited(server)
+                    || (System.nanoTime() > patience && found(server).isEmpty())) {
+                throw new HostException(server.unit() + " exited before it could " + goal.get() + ": "
+                        + ServerLogs.quote(server.folder()));
             }
-            // each try takes a moment of a processor that the server needs
-            RunFiles.pause(Duration.ofMillis(10));
+            if (call.left().isZero()) {
+                call.check("waiting for " + server.unit() + " to " + goal.get() + ": "
+                        + ServerLogs.quote(server.folder()));
+            }
+            RunFiles.pause(POLL);
         }
+    }
+
+    /** Helpers such as rpcbind outlive the main process, so only that one counts. */
+    private static boolean hasExited(Server server) throws HostException {
+        String pid = RunFiles.read(server.file(BEGUN));
+        return pid.matches("\\d+\n") && !isOf(server, Path.of("/proc", pid.strip()), new HashMap<>());
     }
 
     /** Whether a connection is taken on this thread's loopback; where nobody listens it is refused at once. */
     private static boolean connects(int port) {
         try (Socket socket = new Socket()) {
-            socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), (int) LOOKS.toMillis());
+            socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), (int) CONNECT.toMillis());
             return true;
         } catch (IOException refused) {
             return false;
@@ -402,6 +419,9 @@ public final class GroupServers {
      * @param grace how long they may take to end by themselves before they are killed
      */
     public void stop(Server server, Duration grace, Call call) throws HostException {
+        if (hasExited(server)) {
+            LOG.warn("{} had exited: {}", server.unit(), ServerLogs.quote(server.folder()));
+        }
         List<ProcessHandle> left = processes(server);
         left.forEach(ProcessHandle::destroy);
         long killAt = System.nanoTime() + grace.toNanos();

@@ -52,12 +52,6 @@ public final class RunFiles {
         }
     }
 
-    /** The last lines of a log, for a message. */
-    public static String tail(Path file) throws HostException {
-        List<String> lines = read(file).lines().toList();
-        return String.join("; ", lines.subList(Math.max(0, lines.size() - 4), lines.size()));
-    }
-
     public static void folder(Path folder, String mode) throws HostException {
         try {
             Files.createDirectories(folder);

@@ -151,7 +151,18 @@ public final class UnitAdapter implements Adapter<SystemdUnit> {
             throw new HostException("unit " + unit + " is " + state.get("ActiveState") + " after its start (result: "
                     + state.get("Result")
                     + (start.ok() ? "" : "; " + start.err().strip().replaceAll("\\s+", " "))
-                    + "); for the cause, run: journalctl -u " + ShellWord.of(unit));
+                    + ")" + lastLines(unit, call) + "; for its log, run: journalctl -u " + ShellWord.of(unit));
+        }
+    }
+
+    /** What the unit's own processes logged, without systemd's messages about it. */
+    private String lastLines(String unit, Call call) {
+        try {
+            String lines = ServerLogs.select(exec.need(
+                    call, "journalctl", "--boot", "--quiet", "--lines=10", "--output=cat", "_SYSTEMD_UNIT=" + unit));
+            return lines.isEmpty() ? "" : ": " + lines;
+        } catch (HostException e) {
+            return "; its log cannot be read: " + e.getMessage();
         }
     }
 

@@ -2,13 +2,13 @@
 # private-view.sh MOUNTS KEEP... -- COMMAND [ARGUMENT...]
 # Gives the command a view of files in which there is, of what travels, only what lies at KEEP, and a /run of its own, made
 # by the table MOUNTS. Expects a mount namespace of its own, made by unshare. The source of that /run is how the agent finds
-# the processes of this server again: it shows in their mountinfo, and goes with the last. From when a file "begun" lies beside
-# MOUNTS on, a server without a process has ended.
+# the processes of this server again: it shows in their mountinfo, and goes with the last. The ID of the server's main process is
+# written to the file "begun" beside MOUNTS when the view is complete or has failed.
 # A volume of another group that stayed in this view would stay mounted here after that group had left this host.
 set -e
 mounts=$1
 begun=${mounts%/*}/begun
-trap ': >"$begun"' EXIT
+trap 'echo $$ >"$begun"' EXIT
 shift
 keeps=
 while [ "$1" != -- ]; do
@@ -55,5 +55,5 @@ if [ -n "$forget" ]; then
     set +f
 fi
 mount -n -a -T "$mounts"
-: >"$begun"
+echo $$ >"$begun"
 exec "$@"

@@ -84,7 +84,7 @@ class GroupServersTest {
             Call call = GroupHostLab.call(20);
             servers.start(server, List.of("ls", "/no/such/folder"), List.of(), call);
             assertThatThrownBy(() -> servers.awaitListening(server, 445, call))
-                    .hasMessageContaining("exited before listening on port 445")
+                    .hasMessageContaining("exited before it could listen on port 445")
                     .hasMessageContaining("/no/such/folder");
             servers.start(server, List.of("printf", "caf\\351 is no UTF-8"), List.of(), call);
             assertThatThrownBy(() -> servers.awaitListening(server, 445, call)).hasMessageContaining("is no UTF-8");

@@ -42,6 +42,7 @@ public final class PluginPackages {
             "util-linux",
             "mount",
             "kmod",
+            "netbase",
             "e2fsprogs",
             "dbus",
             "dbus-daemon",
@@ -71,8 +72,8 @@ public final class PluginPackages {
         add(all, "samba samba-common-bin", "SmbServer");
         add(all, "samba-vfs-modules", SmbModules.PLUGIN, SmbModules.PREVIOUS_VERSIONS_PLUGIN);
         add(all, "winbind libnss-winbind samba-common-bin", Domain.PLUGIN);
-        add(all, "nfs-ganesha nfs-ganesha-vfs rpcbind dbus-daemon dbus-bin libnfs-utils", "NfsServer");
-        add(all, "nfs-kernel-server rpcbind libnfs-utils", KernelServer.NFS.plugin());
+        add(all, "nfs-ganesha nfs-ganesha-vfs rpcbind netbase dbus-daemon dbus-bin libnfs-utils", "NfsServer");
+        add(all, "nfs-kernel-server rpcbind netbase libnfs-utils", KernelServer.NFS.plugin());
         add(all, "tgt", "IscsiServer");
         add(all, "rsync", AutoService.COPYING);
         add(all, "fence-agents", FENCE);

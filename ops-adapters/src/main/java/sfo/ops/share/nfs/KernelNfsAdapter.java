@@ -74,7 +74,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
 
     @Override
     public List<Lack> lacks() {
-        return Tools.lacks(
+        return PortMapper.withLacks(Tools.lacks(
                 Map.of(
                         "rpc.nfsd",
                         "nfs-kernel-server",
@@ -84,14 +84,12 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
                         "nfs-kernel-server",
                         "exportfs",
                         "nfs-kernel-server",
-                        "rpcbind",
-                        "rpcbind",
                         "nfs-cat",
                         "libnfs-utils",
                         "nsenter",
                         "util-linux"),
                 false,
-                "nfsd");
+                "nfsd"));
     }
 
     private Server server(NfsServer resource) {
@@ -205,6 +203,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
 
     private void start(NfsServer resource, Server server, KernelExports wanted, List<Path> seen, Call call)
             throws HostException {
+        PortMapper.require();
         Path state = Path.of(resource.state(), "nfsdcld");
         RunFiles.folder(state, "rwx------");
         tables(server, new KernelExports(List.of()), wanted);
@@ -215,11 +214,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         argv.addAll(List.of(server.folder().toString(), server.group(), state.toString()));
         servers.start(server, argv, seen, call);
         servers.awaitListening(server, PORT, call);
-        while (!Files.exists(server.file(READY))) {
-            call.check("waiting for the kernel NFS server of " + server.group() + ": "
-                    + RunFiles.tail(server.file("output.log")));
-            RunFiles.pause();
-        }
+        servers.await(server, () -> "finish starting", () -> Files.exists(server.file(READY)), call);
     }
 
     private void stop(NfsServer resource, Call call) throws HostException {

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -64,15 +65,14 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
 
     @Override
     public List<Lack> lacks() {
-        return Tools.lacks(Map.of(
+        return PortMapper.withLacks(Tools.lacks(Map.of(
                 "ganesha.nfsd", "nfs-ganesha nfs-ganesha-vfs",
-                "rpcbind", "rpcbind",
                 "dbus-daemon", "dbus-daemon",
                 "dbus-send", "dbus-bin",
                 "nfs-cat", "libnfs-utils",
                 "nsenter", "util-linux",
                 "kill", "procps",
-                "chattr", "e2fsprogs"));
+                "chattr", "e2fsprogs")));
     }
 
     @Override
@@ -84,7 +84,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         String config = RunFiles.read(server.file(LOADED));
         Exec.Output exports = showExports(server, call);
         if (config.isEmpty()) { // after changes that were cut off
-            return Facts.of("running", "broken", "config", RunFiles.read(server.file(CONF)));
+            return Facts.of("running", "broken", "config", readConfig(server));
         }
         if (!exports.ok() || !servers.listens(server, PORT) || lostMonitor(server, config)) {
             return Facts.of("running", "broken", "config", config);
@@ -92,12 +92,20 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         return Facts.of("running", "yes", "config", config, "exports", exports(exports.out()));
     }
 
+    private static String readConfig(Server server) throws HostException {
+        return NfsGlobals.withoutStartOptions(RunFiles.read(server.file(CONF)));
+    }
+
+    private static void writeConfig(Server server, String config) throws HostException {
+        RunFiles.write(server.file(CONF), NfsGlobals.withStartOptions(config));
+    }
+
     private boolean lostMonitor(Server server, String config) throws HostException {
         return NfsGlobals.enablesLocks(config) && !servers.programs(server).containsKey(StatusMonitor.PROGRAM);
     }
 
     private void stop(Server server, Call call) throws HostException {
-        if (NfsGlobals.enablesLocks(RunFiles.read(server.file(CONF)))) {
+        if (NfsGlobals.enablesLocks(readConfig(server))) {
             StatusMonitor.kill(servers, server);
         }
         servers.stop(server, GRACE, call);
@@ -158,7 +166,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         Server server = servers.server(resource.group(), "nfs");
         List<Path> seen = seen(resource);
         String loaded = RunFiles.read(server.file(LOADED));
-        String there = RunFiles.read(server.file(CONF));
+        String there = readConfig(server);
         boolean inPlace = servers.listens(server, PORT)
                 && global(loaded).equals(global(config))
                 && NfsConf.isReloadable(loaded, config)
@@ -182,42 +190,42 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
     }
 
     private void awaitExports(Server server, String exports, Call call) throws HostException {
-        String said = exports(showExports(server, call).out());
-        while (!said.equals(exports) && !exports.isEmpty()) {
-            call.check("waiting for the NFS server of " + server.group() + " to serve '" + exports
-                    + "' (currently serving '" + said + "'): " + RunFiles.tail(server.file("ganesha.log")));
-            RunFiles.pause();
-            said = exports(showExports(server, call).out());
-        }
+        AtomicReference<String> served = new AtomicReference<>("");
+        GroupServers.Condition complete = () -> {
+            served.set(exports(showExports(server, call).out()));
+            return exports.isEmpty() || exports.equals(served.get());
+        };
+        servers.await(server, () -> "serve '" + exports + "' (currently serving '" + served + "')", complete, call);
     }
 
     /** Exports that were added over D-Bus would be lost by this; so all of them are in the file. */
     private void reload(Server server, String config, Call call) throws HostException {
         Path log = server.file("ganesha.log");
         int read = RunFiles.read(log).length();
-        RunFiles.write(server.file(CONF), config);
+        writeConfig(server, config);
         for (ProcessHandle process : servers.processes(server)) {
             if (RunFiles.read(Path.of("/proc/" + process.pid() + "/comm")).startsWith("ganesha")) {
                 exec.tell(call, "kill", "-HUP", Long.toString(process.pid()));
             }
         }
-        String news = "";
-        while (!news.contains("Reread exports complete")) {
-            if (news.contains("Error while parsing")) {
+        GroupServers.Condition reloaded = () -> {
+            String text = RunFiles.read(log);
+            String news = text.substring(Math.min(read, text.length()));
+            boolean complete = news.contains("Reread exports complete");
+            if (!complete && news.contains("Error while parsing")) {
                 throw new HostException(
                         "the NFS server of " + server.group() + " rejected the export configuration: " + news);
             }
-            call.check("waiting for the NFS server of " + server.group() + " to reload its exports");
-            RunFiles.pause();
-            String text = RunFiles.read(log);
-            news = text.substring(Math.min(read, text.length()));
-        }
+            return complete;
+        };
+        servers.await(server, () -> "reload its exports", reloaded, call);
     }
 
     private void start(NfsServer resource, Server server, String config, List<Path> seen, Call call)
             throws HostException {
+        PortMapper.require();
         stop(server, call);
-        RunFiles.write(server.file(CONF), config);
+        writeConfig(server, config);
         RunFiles.write(server.file("dbus.conf"), bus(server));
         String script = servers.script("nfs-server.sh", server).toString();
         List<String> argv =

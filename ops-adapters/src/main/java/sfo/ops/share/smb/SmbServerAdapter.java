@@ -116,12 +116,14 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         String config = SmbConf.render(resource, server.folder());
         ShareDirectories.require(resource.shares(), resource.mounts());
         SmbConf.makeState(Path.of(resource.state()));
-        boolean reloaded = make(server, config, seen(resource), call);
-        List<String> silent = reloaded ? silent(resource, call) : List.of();
-        while (!silent.isEmpty()) {
-            call.check("waiting for the SMB server of " + resource.group() + " to serve " + silent);
-            RunFiles.pause();
-            silent = silent(resource, call);
+        if (make(server, config, seen(resource), call)) {
+            List<String> silent = new ArrayList<>();
+            GroupServers.Condition reloaded = () -> {
+                silent.clear();
+                silent.addAll(silent(resource, call));
+                return silent.isEmpty();
+            };
+            servers.await(server, () -> "serve " + silent, reloaded, call);
         }
     }
 

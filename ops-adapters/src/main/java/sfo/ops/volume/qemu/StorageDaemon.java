@@ -97,10 +97,11 @@ final class StorageDaemon {
                 monitor(first);
             } catch (HostException e) {
                 kill(call); // nobody uses it yet
+                String cause = e.getMessage() + "; its log: " + lastWords();
                 if (call.left().isZero()) {
-                    throw e;
+                    throw new HostException(cause, e);
                 }
-                call.progress().accept("restarting the " + name + " daemon: " + e.getMessage());
+                call.progress().accept("restarting the " + name + " daemon: " + cause);
             }
         }
     }

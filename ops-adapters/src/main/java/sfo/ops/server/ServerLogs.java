@@ -1,0 +1,49 @@
+package sfo.ops.server;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import sfo.ops.api.HostException;
+
+/** Quotes a server's logs in error messages. The logs themselves are removed when the server is stopped. */
+public final class ServerLogs {
+    private static final int LINES = 3;
+    private static final int LINE_LENGTH = 400;
+
+    /** Servers log a backtrace or their shutdown after the cause, so the most severe lines are preferred to the last. */
+    private static final List<Pattern> SEVERITIES = List.of(
+            Pattern.compile(":FATAL :|\\bPANIC\\b"),
+            Pattern.compile("(?i):(CRIT|MAJ) :|error|fail|cannot|can't|unable|denied|not permitted|not found"),
+            Pattern.compile("\\S"));
+
+    private ServerLogs() {}
+
+    /** The most telling lines of each log in a server's directory. */
+    public static String quote(Path directory) throws HostException {
+        List<String> quotes = new ArrayList<>();
+        for (Path file : RunFiles.list(directory).stream().sorted().toList()) {
+            String name = String.valueOf(file.getFileName());
+            String lines = name.endsWith(".log") ? select(RunFiles.read(file)) : "";
+            if (!lines.isEmpty()) {
+                quotes.add(name + ": " + lines);
+            }
+        }
+        return quotes.isEmpty() ? "the server logged nothing" : String.join("; ", quotes);
+    }
+
+    static String select(String log) {
+        for (Pattern severity : SEVERITIES) {
+            List<String> lines = log.lines().filter(severity.asPredicate()).toList();
+            if (!lines.isEmpty()) {
+                return lines.stream()
+                        .skip(Math.max(0, lines.size() - LINES))
+                        .map(line -> line.substring(0, Math.min(line.length(), LINE_LENGTH))
+                                .strip())
+                        .collect(Collectors.joining("; "));
+            }
+        }
+        return "";
+    }
+}
