@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
@@ -33,8 +32,19 @@ public final class NfsProbe {
     private static final int TCP = 6;
     private static final String LOOPBACK = "127.0.0.1";
     private static final String NOBODY_HAS_IT = ".sfo-probe";
-    /** Found, not permitted, not found, no access: all are said by a file system that is there. */
-    private static final Set<Integer> ANSWERS = Set.of(0, 1, 2, 13);
+    private static final int GETATTR = 1;
+    private static final int LOOKUP = 3;
+    private static final int FSINFO = 19;
+
+    private static final int OK = 0;
+    private static final int PERM = 1;
+    private static final int NOENT = 2;
+    private static final int ACCES = 13;
+    private static final int STALE = 70;
+
+    /** A server refuses a client with ACCES. No lookup needs ownership, so PERM means that the server itself is refused. */
+    private static final String NOT_PERMITTED = "the server is not permitted to open files (%s); in a container, allow"
+            + " CAP_DAC_READ_SEARCH and the system call open_by_handle_at";
 
     private final Exec exec;
 
@@ -108,15 +118,39 @@ public final class NfsProbe {
         }
         byte[] handle = Rpc.opaque(mounted);
         // as every client does after a mount
-        int status = nfs.call(NFS, 3, 19, new Rpc.Xdr().opaque(handle)).getInt();
-        if (status == 0) {
-            Rpc.Xdr name = new Rpc.Xdr().opaque(handle).text(NOBODY_HAS_IT);
-            status = nfs.call(NFS, 3, 3, name).getInt();
+        int status = nfs.call(NFS, 3, FSINFO, new Rpc.Xdr().opaque(handle)).getInt();
+        if (status == OK) {
+            status = lookUp(nfs, handle, Rpc.User.ROOT);
         }
-        if (ANSWERS.contains(status)) {
-            return "";
+        if (status == ACCES) {
+            status = lookUpAsOwner(nfs, handle);
         }
-        return status == 70 ? "the exported directory does not exist (NFS3ERR_STALE)" : "NFSv3 status " + status;
+        return switch (status) {
+            case OK, NOENT, ACCES -> "";
+            case PERM -> NOT_PERMITTED.formatted("NFS3ERR_PERM");
+            case STALE -> "the exported directory does not exist (NFS3ERR_STALE)";
+            default -> "NFSv3 status " + status;
+        };
+    }
+
+    private static int lookUp(Rpc nfs, byte[] directory, Rpc.User user) throws IOException {
+        return nfs.call(user, NFS, 3, LOOKUP, new Rpc.Xdr().opaque(directory).text(NOBODY_HAS_IT))
+                .getInt();
+    }
+
+    /** A server refuses squashed root from its cached attributes, which does not show that it reaches the file system. */
+    private static int lookUpAsOwner(Rpc nfs, byte[] directory) throws IOException {
+        ByteBuffer reply = nfs.call(NFS, 3, GETATTR, new Rpc.Xdr().opaque(directory));
+        int status = reply.getInt();
+        if (status != OK) {
+            return status;
+        }
+        // The attributes begin with the type, mode, link count, UID and GID (RFC 1813).
+        if (reply.remaining() < 20) {
+            throw new IOException("truncated reply");
+        }
+        return lookUp(
+                nfs, directory, new Rpc.User(reply.getInt(reply.position() + 12), reply.getInt(reply.position() + 16)));
     }
 
     private static int millis(Call call) {
@@ -127,9 +161,11 @@ public final class NfsProbe {
         String url = "nfs://" + LOOPBACK + path + "/" + NOBODY_HAS_IT + "?version=4";
         Exec.Output output = exec.run(call, GroupServers.inside(group, List.of("nfs-cat", url)), "");
         String words = output.err().strip();
+        if (words.contains("NFS4ERR_PERM")) {
+            return NOT_PERMITTED.formatted("NFS4ERR_PERM");
+        }
         boolean mounted = output.ok()
-                || (words.contains("Failed to open file")
-                        && words.matches("(?s).*NFS4ERR_(NOENT|GRACE|ACCESS|PERM).*"));
+                || (words.contains("Failed to open file") && words.matches("(?s).*NFS4ERR_(NOENT|GRACE|ACCESS).*"));
         return mounted
                 ? ""
                 : words.isEmpty() ? "no answer" : words.lines().findFirst().orElse(words);

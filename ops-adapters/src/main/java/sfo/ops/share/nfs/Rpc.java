@@ -17,8 +17,22 @@ final class Rpc implements AutoCloseable {
     private static final int LAST_FRAGMENT = 0x80000000;
     private static final int MAX_REPLY = 1 << 20;
     private static final int AUTH_SYS = 1;
-    private static final byte[] ROOT =
-            new Xdr().number(0).text("sfo").number(0).number(0).number(0).bytes.toByteArray();
+
+    /** The IDs that a call is made with. */
+    record User(int uid, int gid) {
+        static final User ROOT = new User(0, 0);
+
+        private byte[] credentials() {
+            return new Xdr()
+                    .number(0)
+                    .text("sfo")
+                    .number(uid)
+                    .number(gid)
+                    .number(0)
+                    .bytes
+                    .toByteArray();
+        }
+    }
 
     /** Arguments of a call. */
     static final class Xdr {
@@ -75,9 +89,13 @@ final class Rpc implements AutoCloseable {
 
     /** The results of one call, by root. @throws IOException unless the server carried it out */
     ByteBuffer call(int program, int version, int procedure, Xdr arguments) throws IOException {
+        return call(User.ROOT, program, version, procedure, arguments);
+    }
+
+    ByteBuffer call(User user, int program, int version, int procedure, Xdr arguments) throws IOException {
         Xdr head = new Xdr().number(++xid).number(0).number(2);
         head.number(program).number(version).number(procedure);
-        head.number(AUTH_SYS).opaque(ROOT).number(0).number(0);
+        head.number(AUTH_SYS).opaque(user.credentials()).number(0).number(0);
         ByteArrayOutputStream message = new ByteArrayOutputStream();
         int length = head.bytes.size() + arguments.bytes.size();
         message.writeBytes(new Xdr().number(length | LAST_FRAGMENT).bytes.toByteArray());
