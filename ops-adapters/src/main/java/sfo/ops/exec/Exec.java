@@ -48,10 +48,10 @@ public final class Exec {
     private static final String LAUNCH = "jdk.lang.Process.launchMechanism";
 
     static {
-        // the default since JDK 12 starts a helper that starts the command: measured, 9 to 13 ms instead of 4 on a busy
-        // machine, some twenty times in a failover. JDK 24 and later ask for the default
-        if (Runtime.version().feature() < 24 && System.getProperty(LAUNCH) == null) {
-            System.setProperty(LAUNCH, "VFORK");
+        // The default starts each command through jspawnhelper. That is slower, and the helper refuses to work for a
+        // running JVM once the JDK on disk has been updated. VFORK is deprecated in JDK 25.
+        if (System.getProperty(LAUNCH) == null) {
+            System.setProperty(LAUNCH, Runtime.version().feature() < 25 ? "VFORK" : "FORK");
         }
     }
 
