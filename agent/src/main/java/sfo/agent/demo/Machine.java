@@ -11,6 +11,7 @@ import java.util.function.Consumer;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.packages.Apt;
 
 /** Checks whether this machine can run a lab in namespaces, and installs missing packages. */
 public final class Machine {
@@ -33,6 +34,7 @@ public final class Machine {
             "nfs-ganesha-vfs",
             "dbus",
             "rpcbind",
+            "netbase",
             "libnfs-utils");
 
     private Machine() {}
@@ -73,25 +75,23 @@ public final class Machine {
 
     /** Debian packages that a lab in namespaces needs and this machine lacks. @throws IOException if it has no dpkg */
     public static List<String> missingPackages() throws IOException {
-        List<String> missing = new ArrayList<>();
-        for (String name : PACKAGES) {
-            try {
-                Exec.Output output =
-                        EXEC.run(Call.within(Duration.ofSeconds(20)), "dpkg-query", "-W", "-f", "${Status}", name);
-                if (!output.ok() || !output.out().equals("install ok installed")) {
-                    missing.add(name);
-                }
-            } catch (HostException e) {
-                throw new IOException("cannot query Debian packages: " + e.getMessage(), e);
-            }
+        try {
+            return new Apt(EXEC, Path.of("/")).missing(PACKAGES);
+        } catch (HostException e) {
+            throw new IOException("cannot query Debian packages: " + e.getMessage(), e);
         }
-        return missing;
     }
 
     /** Installs them, after saying so. */
     static void install(List<String> packages, Consumer<String> say) throws IOException {
         List<String> argv = new ArrayList<>(List.of(
-                "env", "DEBIAN_FRONTEND=noninteractive", "apt-get", "install", "-y", "--no-install-recommends"));
+                "env",
+                "DEBIAN_FRONTEND=noninteractive",
+                "apt-get",
+                "install",
+                "-y",
+                "--no-install-recommends",
+                "--no-remove"));
         argv.addAll(packages);
         say.accept("Installing packages: " + String.join(" ", argv.subList(2, argv.size())));
         try {

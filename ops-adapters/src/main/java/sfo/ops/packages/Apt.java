@@ -75,6 +75,21 @@ public final class Apt {
         return new Installed(all, base);
     }
 
+    /** Those of the packages that have to be installed. */
+    public List<String> missing(Collection<String> packages) throws HostException {
+        Set<String> installed = installed().all();
+        Set<String> provided = Qemu.providedOtherwise(installed, this::hasCommand);
+        return packages.stream()
+                .filter(name -> !installed.contains(name) && !provided.contains(name))
+                .toList();
+    }
+
+    private boolean hasCommand(String name) {
+        return Stream.of("usr/bin", "usr/local/bin")
+                .anyMatch(
+                        directory -> Files.isExecutable(root.resolve(directory).resolve(name)));
+    }
+
     /** The installed packages that the host uses for its own servers and storage, each with the reason. */
     public Map<String, String> usedByHost(Installed installed) throws HostException {
         Map<String, String> used = new TreeMap<>(services.running(installed.all()));

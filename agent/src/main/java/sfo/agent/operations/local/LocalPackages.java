@@ -109,7 +109,7 @@ public final class LocalPackages implements PackageOperations {
     }
 
     private static Answer planInstall(Apt apt, String plugin, Set<String> packages) throws HostException {
-        List<String> missing = without(packages, apt.installed().all());
+        List<String> missing = apt.missing(packages);
         List<String> others = without(apt.simulateInstall(missing).installs(), missing);
         return Answer.done("", new Change(Action.INSTALL, plugin, missing, others, List.of(), Map.of()));
     }

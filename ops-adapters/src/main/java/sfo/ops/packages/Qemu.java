@@ -1,0 +1,22 @@
+package sfo.ops.packages;
+
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * Debian's QEMU packages. Another package can provide the same commands and conflict with these, as Proxmox's
+ * {@code pve-qemu-kvm} does.
+ */
+final class Qemu {
+    private static final Set<String> PACKAGES = Set.of("qemu-system-common", "qemu-utils", "qemu-block-extra");
+    private static final Set<String> COMMANDS = Set.of("qemu-storage-daemon", "qemu-img", "qemu-io");
+
+    private Qemu() {}
+
+    /** The packages that need no installation because QEMU's commands exist without Debian's package of the daemon. */
+    static Set<String> providedOtherwise(Set<String> installed, Predicate<String> hasCommand) {
+        return !installed.contains("qemu-system-common") && COMMANDS.stream().allMatch(hasCommand)
+                ? PACKAGES
+                : Set.of();
+    }
+}
