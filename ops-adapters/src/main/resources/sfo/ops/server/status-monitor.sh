@@ -31,7 +31,8 @@ chown -R "$user:65534" /var/lib/nfs
 # rpc.statd does not flush the directory. It runs this before it answers, so no lock is granted without a durable record.
 printf '#!/bin/sh\nexec sync /var/lib/nfs/sm\n' >$work/flush
 chmod 755 $work/flush
-rpc.statd --no-notify --port 32765 --ha-callout $work/flush
+# Distributions build rpc.statd with different default directories.
+rpc.statd --state-directory-path /var/lib/nfs --no-notify --port 32765 --ha-callout $work/flush
 
 # The grace period counts from when clients can reach the server.
 restart_grace() {
