@@ -1,5 +1,6 @@
 package sfo.ops.volume.qemu;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -128,7 +129,7 @@ record DaemonKeys(Settings.Tls files, Path folder) {
                 files.certificate(),
                 endpoint + "-key.pem",
                 files.key());
-        link(links);
+        link(links, needsDhParameters(daemon.execute(call, "query-version", Map.of())));
         try {
             daemon.execute(call, "object-del", Map.of("id", OBJECT));
         } catch (Qmp.Refused firstTime) {
@@ -167,14 +168,24 @@ record DaemonKeys(Settings.Tls files, Path folder) {
         return OBJECT;
     }
 
-    private void link(Map<String, Path> links) throws HostException {
+    /** QEMU 10.2 leaves the parameters to GnuTLS, and deprecates the file. */
+    static boolean needsDhParameters(JsonNode version) {
+        int major = version.at("/qemu/major").asInt();
+        return major < 10 || (major == 10 && version.at("/qemu/minor").asInt() < 2);
+    }
+
+    private void link(Map<String, Path> links, boolean withDhParameters) throws HostException {
         try {
             for (Map.Entry<String, Path> link : links.entrySet()) {
                 Path name = folder.resolve(link.getKey());
                 Files.deleteIfExists(name);
                 Files.createSymbolicLink(name, link.getValue());
             }
-            Files.writeString(folder.resolve("dh-params.pem"), DH_PARAMETERS);
+            Path parameters = folder.resolve("dh-params.pem");
+            Files.deleteIfExists(parameters);
+            if (withDhParameters) {
+                Files.writeString(parameters, DH_PARAMETERS);
+            }
         } catch (IOException e) {
             throw new HostException("cannot link the mirror's keys in " + folder + ": " + e.getMessage(), e);
         }
