@@ -25,6 +25,7 @@ public final class FenceAgents implements FenceDevices {
     private static final int OFF = 2;
     private static final Pattern SAYS_ON = Pattern.compile("(?im)^Status: ON$");
     private static final Pattern SAYS_OFF = Pattern.compile("(?im)^Status: OFF$");
+    private static final Pattern STATUS_ACTION = Pattern.compile("<action\\s[^>]*name=[\"']status[\"']");
     /** Of what an agent says; it may be a page. */
     private static final int SHOWN = 400;
 
@@ -57,9 +58,20 @@ public final class FenceAgents implements FenceDevices {
         if (said.exit() == ON && SAYS_ON.matcher(said.out()).find()) {
             return new Finding(false, words);
         }
+        if (hasNoStatusAction(fence, secrets)) {
+            throw new HostException(fence.agent() + " has no status action, so it cannot confirm that " + appliance
+                    + " is off; configure a fence agent that has one, or use a lease instead");
+        }
         throw new HostException(
                 fence.agent() + " did not report whether " + appliance + " is on or off: it exited with status "
                         + said.exit() + (words.isEmpty() ? " and no output" : ": " + words));
+    }
+
+    /** An agent lists its actions in its metadata. Without such a list, nothing is known. */
+    private boolean hasNoStatusAction(Settings.Fence fence, Secrets secrets) throws HostException {
+        String metadata = run(fence, secrets, "metadata").out();
+        return metadata.contains("<actions>")
+                && !STATUS_ACTION.matcher(metadata).find();
     }
 
     @Override
