@@ -24,7 +24,7 @@ final class RecoveryCommands {
                 names = "--skip",
                 paramLabel = "RESOURCE",
                 description =
-                        "Leave this resource offline and serve the rest: NAME, smb:NAME, nfs:NAME, target:NAME, lun:TARGET/NUMBER or service:NAME. Repeatable.")
+                        "Leave this resource offline and serve the rest: NAME, smb:NAME, nfs:NAME, target:NAME, lun:TARGET/NUMBER, service:NAME or unit:NAME. With fsck:VOLUME, serve an asynchronous replica without checking its file system. Repeatable.")
         List<String> typed = new ArrayList<>();
 
         List<String> resolve(Subcommand verb, String group) {

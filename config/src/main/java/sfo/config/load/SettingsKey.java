@@ -84,7 +84,7 @@ public enum SettingsKey {
             Area.REPLICATION,
             "resync-limit",
             "Unlimited",
-            "Resync bytes per second per volume, at least `1M`. Does not limit client writes or checksum reads. For DRBD, use its `c-max-rate`"),
+            "Resync bytes per second per volume, at least `1M`. Does not limit client writes or checksum reads. Also applies to `--engine drbd`; a DRBD resource that you configured has its own `c-max-rate`"),
     KERNEL_NBD(
             Area.REPLICATION,
             "kernel-nbd",
