@@ -18,6 +18,14 @@ final class GrowStory extends VmStory {
             losetup /dev/loop7 /run/drbd.img
             sed -i s,/dev/ubdb,/dev/loop7, /etc/drbd.conf
             """;
+    /** A read waits in the device's queue while the mirror restarts. From Linux 6.12, a resize waits for such reads. */
+    private static final String READ_UNTIL_STOPPED = """
+            export device=$(findmnt -no SOURCE /srv/sfo/demo/tank)
+            setsid --fork flock /run/reading sh -c 'until [ -e /run/stop ]; do
+                dd if=$device of=/dev/null iflag=direct bs=4k count=1 status=none; sleep 0.05
+            done' >/run/read-errors 2>&1
+            """;
+
     private static final String IQN = IscsiTarget.iqn(Lab.GROUP, "vm");
 
     GrowStory(VmLab lab) {
@@ -44,7 +52,9 @@ final class GrowStory extends VmStory {
             }
             Hands.expect(lab.must("a", "findmnt -no SOURCE /srv/sfo/demo/tank"), "/dev/nbd");
             sfo.must("a", "cdp", "grow", "db", "--size", "90M", "-y");
+            lab.must("a", READ_UNTIL_STOPPED);
             sfo.must("a", "cdp", "grow", "tank", "--size", "128M", "-y");
+            lab.must("a", "touch /run/stop; flock /run/reading true; cat /run/read-errors; test ! -s /run/read-errors");
             sfo.must("a", "target", "grow", Lab.GROUP, "vm", "--size", "32M", "-y");
             done("grown");
             needGrown("a");
