@@ -76,7 +76,10 @@ public final class PublicInterface {
             Path file = sources.resolve("agent/docs/" + page + ".md");
             for (String line : Files.exists(file) ? Files.readAllLines(file) : List.<String>of()) {
                 if (line.startsWith("| `")) {
-                    CODE_SPAN.matcher(line.split("\\|")[1]).results().forEach(name -> names.add(page + " " + name.group(1)));
+                    CODE_SPAN
+                            .matcher(line.split("\\|")[1])
+                            .results()
+                            .forEach(name -> names.add(page + " " + name.group(1)));
                 }
             }
         }

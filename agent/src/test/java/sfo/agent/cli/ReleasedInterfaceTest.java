@@ -18,7 +18,9 @@ class ReleasedInterfaceTest {
     Stream<DynamicTest> everythingReleasedStillExists() throws IOException {
         Map<String, Set<String>> current = new PublicInterface().lists(Path.of(".."));
         return Stream.of(Released.values())
-                .flatMap(release -> current.entrySet().stream().filter(list -> release != Released.V0_1_0_SNAPSHOT || !list.getKey().equals(PublicInterface.DOCUMENTED_NAMES))
+                .flatMap(release -> current.entrySet().stream()
+                        .filter(list -> release != Released.V0_1_0_SNAPSHOT
+                                || !list.getKey().equals(PublicInterface.DOCUMENTED_NAMES))
                         .map(list -> DynamicTest.dynamicTest(
                                 release + " " + list.getKey(),
                                 () -> assertThat(Files.readAllLines(release.fixture(list.getKey() + ".txt")))

@@ -74,6 +74,8 @@ public final class FixtureRecorder {
             three.cutPower(three.a);
             three.until("b serves", () -> three.serves(three.b));
             three.until("c has the replica", () -> three.replicating(three.appliance("c"), "SECONDARY"));
+            three.until(
+                    "b has stored an alert", () -> Files.exists(three.b.data().resolve("alerts.json")));
             archive(three, three.b, folder, "automatic");
         } finally {
             Release.run(List.of("rm", "-rf", folder.toString()));
