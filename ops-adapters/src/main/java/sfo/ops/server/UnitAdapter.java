@@ -158,6 +158,7 @@ public final class UnitAdapter implements Adapter<SystemdUnit> {
     /** What the unit's own processes logged, without systemd's messages about it. */
     private String lastLines(String unit, Call call) {
         try {
+            exec.need(call, "journalctl", "--sync");
             String lines = ServerLogs.select(exec.need(
                     call, "journalctl", "--boot", "--quiet", "--lines=10", "--output=cat", "_SYSTEMD_UNIT=" + unit));
             return lines.isEmpty() ? "" : ": " + lines;
