@@ -31,6 +31,11 @@ class PrerequisitesIT {
             for (String appliance : Lab.APPLIANCES) {
                 lab.boot(appliance);
                 forEachTool(lab, appliance, "mount --bind /dev/null", unused);
+                new Exec()
+                        .need(
+                                Call.within(LIMIT),
+                                lab.inside(appliance, List.of("mount", "--bind", "/dev/null", "/etc/services")),
+                                "");
                 lab.startAgent(appliance);
             }
             Sfo sfo = new Sfo(lab);
@@ -45,7 +50,7 @@ class PrerequisitesIT {
                     lab,
                     "a",
                     "share create demo n --nfs --volume tank",
-                    "libnfs-utils nfs-ganesha nfs-ganesha-vfs rpcbind");
+                    "libnfs-utils netbase nfs-ganesha nfs-ganesha-vfs rpcbind");
             assertRefused(lab, "a", "target create demo t --volume tank --size 16M", "tgt");
             assertRefused(lab, "a", "auto create demo c --sync --volume tank --at @daily --to /srv/copy", "rsync");
 

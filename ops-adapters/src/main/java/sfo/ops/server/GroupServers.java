@@ -107,6 +107,7 @@ public final class GroupServers {
     public void start(Server server, List<String> command, List<Path> keep, Call call) throws HostException {
         List<String> argv = inView(server, command, keep);
         Path log = server.file("output.log");
+        RunFiles.delete(log);
         if (Systemd.isRunning()) {
             exec.need(call, asUnit(server, argv, log), "");
         } else {

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.AdapterContract;
+import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.server.GroupServers;
@@ -41,6 +43,7 @@ import sfo.protocol.plan.Resource.AnsweringShares;
 import sfo.protocol.plan.Resource.NfsServer;
 import sfo.testing.HostTest;
 import sfo.testing.KernelSupport;
+import sfo.testing.Scripts;
 
 /** The group's NFS-Ganesha in a group host, with libnfs clients on the other end of the wire. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -200,6 +203,68 @@ class NfsServerOnHostTest extends AdapterContract<NfsServer> {
         }
         await().atMost(Duration.ofSeconds(NfsGlobals.GRACE + 10L))
                 .until(() -> lab.client("nfs-cat", url("one/hello", 4)).ok());
+    }
+
+    /** Starts the server with the given command in front of it, and everything else as usual. */
+    private NfsServerAdapter adapterBehind(String... prefix) {
+        Exec exec = new Exec(argv -> argv.stream().anyMatch(word -> word.endsWith("nfs-server.sh"))
+                ? Stream.concat(Stream.of(prefix), argv.stream()).toList()
+                : argv);
+        return new NfsServerAdapter(exec, new GroupServers(exec, dir.resolve("a")));
+    }
+
+    @Test
+    void servesWithoutTheCapabilityToBecomeAnIoFlusher() throws Exception {
+        NfsServer server = server(nfs("one", 1, "one"));
+        adapterBehind("setpriv", "--bounding-set=-sys_resource").apply(server, call());
+        lab.open();
+        assertThat(lab.client("nfs-cat", url("one/hello", 3)).out()).isEqualTo("hello from one");
+    }
+
+    @Test
+    void aServerThatAnEarlierReleaseStartedIsNotRestarted() throws Exception {
+        NfsServer server = server(nfs("one", 1, "one"));
+        adapter("a").apply(server, call());
+        Path folder = dir.resolve("a/servers/" + lab.group + "/nfs");
+        Files.writeString(folder.resolve("ganesha.conf"), NfsConf.render(server));
+        Files.writeString(folder.resolve("begun"), "");
+        List<String> processes = lab.processes();
+
+        assertThat(adapter("a").holds(server, adapter("a").inspect(server, call())))
+                .isTrue();
+        adapter("a").apply(server(nfs("one", 1, "one"), nfs("two", 2, "two")), call());
+        assertThat(lab.processes()).containsExactlyInAnyOrderElementsOf(processes);
+    }
+
+    @Test
+    void aServerThatExitsIsReportedWithItsOwnLogAlthoughRpcbindRuns() throws Exception {
+        Path bin = Files.createDirectory(dir.resolve("vol/bin"));
+        Scripts.write(bin.resolve("ganesha.nfsd"), """
+                #!/bin/sh
+                for log; do :; done
+                printf 'main :FATAL :the cause\\nframe 1\\nframe 2\\nframe 3\\nframe 4\\n' >"$log"
+                exit 2
+                """);
+        NfsServerAdapter adapter = adapterBehind("env", "PATH=" + bin + ":" + System.getenv("PATH"));
+        Call call = Call.within(Duration.ofHours(1));
+        assertThat(catchHost(() -> adapter.apply(server(nfs("one", 1, "one")), call)))
+                .hasMessageContainingAll("exited", ":FATAL :the cause");
+        assertThat(lab.processes()).isNotEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theProbeTellsARestrictedDirectoryFromAServerThatCannotOpenFiles(boolean broken) throws Exception {
+        shell("chown 4711:4711 vol/two; chmod 700 vol/two");
+        Share newer = new Share(
+                "newer", Share.Protocol.NFS, "tank", "three", false, false, List.of(), 3, Map.of("Protocols", "4"));
+        NfsServer server = server(nfs("open", 1, "one"), nfs("private", 2, "two"), newer);
+        // open_by_handle_at needs this capability.
+        (broken ? adapterBehind("setpriv", "--bounding-set=-dac_read_search") : adapter("a")).apply(server, call());
+
+        assertThat(new NfsProbe(lab.exec).ask(lab.group, ADDRESS, server.shares(), call()))
+                .containsOnlyKeys("open", "private", "newer")
+                .allSatisfy((share, fault) -> assertThat(fault).as(share).matches(broken ? ".*ERR_PERM.*" : ""));
     }
 
     /** The behaviour behind the warning NFS-REMOUNT-NEEDED. */
