@@ -125,6 +125,20 @@ class PluginCommandsTest {
     }
 
     @Test
+    void aQemuFromAnotherPackageIsNotReplaced() throws IOException {
+        write("installed", rows("pve-qemu-kvm"));
+        for (String command : List.of("qemu-storage-daemon", "qemu-img", "qemu-io")) {
+            Files.createFile(
+                    Files.createDirectories(root.resolve("usr/bin")).resolve(command),
+                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        }
+
+        assertThat(script.types(agent, "plugin install PrimaryVolume -y")).isZero();
+
+        assertThat(root.resolve("changes")).content().contains("nftables").doesNotContain("qemu");
+    }
+
+    @Test
     void theNmcFormInstallsOnlyWhatIsMissingAndLeavesExistingServersAlone() throws IOException {
         tgtIsAvailable();
         write("installed", rows("samba", "samba-common-bin") + "rsync\thalf-configured\toptional\t\t\n");

@@ -51,6 +51,14 @@ class ExecTest {
         assertThat(child()).isEqualTo(ProcessHandle.current());
     }
 
+    /** The JDK's helper refuses a running JVM after an update. The {@code jdk} slice repeats this on a newer JDK. */
+    @Test
+    void commandsAreStartedWithoutTheJdksHelper() throws HostException {
+        assertThat(new Exec().run(Call.within(Duration.ofSeconds(30)), "true").ok())
+                .isTrue();
+        assertThat(System.getProperty("jdk.lang.Process.launchMechanism")).isIn("VFORK", "FORK");
+    }
+
     @Test
     void oneThatHangsIsEndedInTimeAndSoAreItsChildren() throws Exception {
         assertThatThrownBy(() -> shell(briefly(), FORKS + "exec sleep 600"))

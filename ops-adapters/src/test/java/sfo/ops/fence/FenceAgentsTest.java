@@ -167,6 +167,23 @@ class FenceAgentsTest {
     }
 
     @Test
+    @HostTest
+    void anAgentWithoutAStatusActionIsNamedAsUnsuitable() throws Exception {
+        assumeThat(Exec.find("fence_kdump")).as("package fence-agents").isPresent();
+        FenceAgents agents = agents("fence_kdump", Map.of("nodename", "127.0.0.1"), LONG);
+        assertThatThrownBy(() -> agents.ask("a")).hasMessageContaining("fence_kdump has no status action");
+    }
+
+    @Test
+    void anAgentThatListsAStatusActionReportsItsOwnError() throws Exception {
+        FenceAgents agents = script(
+                LONG,
+                "case \"$told\" in *action=metadata*) echo '<actions><action name=\"status\" /></actions>'; exit ;; esac",
+                "echo unreachable; exit 1");
+        assertThatThrownBy(() -> agents.ask("a")).hasMessageContaining("unreachable");
+    }
+
+    @Test
     void whatSaysThatItSwitchedOffAndIsFoundOnIsOn() throws Exception {
         FenceAgents agents = script(
                 LONG, "case \"$told\" in *action=off*) echo 'Success: Powered OFF' ;; *) echo 'Status: ON' ;; esac");
