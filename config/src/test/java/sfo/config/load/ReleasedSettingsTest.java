@@ -13,7 +13,6 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 import sfo.testing.Released;
@@ -22,11 +21,14 @@ import sfo.testing.Released;
 @ParameterizedClass
 @EnumSource(Released.class)
 class ReleasedSettingsTest {
-    @Parameter
-    Released release;
+    private final Released release;
 
     @TempDir
     Path folder;
+
+    ReleasedSettingsTest(Released release) {
+        this.release = release;
+    }
 
     private Settings load(UnaryOperator<String> edit) throws IOException {
         for (String file : List.of("a.key", "a.crt", "ca.crt", "fence-b")) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -12,6 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import sfo.it.harness.Appliance;
 import sfo.it.harness.Pair;
+import sfo.protocol.json.Json;
 import sfo.testing.Released;
 
 /** The current agents boot from the journals, config backups, keys and volumes that a release left on disk. */
@@ -60,6 +62,25 @@ class StoredByReleaseIT {
             three.cutPower(three.b);
             three.until("c serves", () -> three.serves(standby));
             assertThat(three.read("records")).isEqualTo("automatic");
+        }
+    }
+
+    @Test
+    void anActiveAlertIsKept() throws Exception {
+        try (Pair three = Pair.off(folder, "a", "b", "c")) {
+            Fixtures.unpack(Released.V0_1_0.fixture("automatic.tar.gz"), folder);
+            List<String> stored = Json.MAPPER
+                    .readTree(three.b.data().resolve("alerts.json").toFile())
+                    .findValuesAsText("since");
+            assertThat(stored).isNotEmpty();
+            three.b.start();
+            three.until(
+                    "b lists the alert",
+                    () -> three.b
+                            .sfo("alert", "list")
+                            .json()
+                            .findValuesAsText("since")
+                            .containsAll(stored));
         }
     }
 
