@@ -197,7 +197,8 @@ class RefusalsIT extends PairStories {
         pair.a.start();
         pair.mendAgentsOnly();
         pair.until(
-                "a stands by", () -> pair.b.sfo("undo", Pair.GROUP, "--dry-run").exit() == 0);
+                "only the mirror is missing",
+                () -> pair.b.sfo("undo", Pair.GROUP, "--dry-run").codes().equals(List.of("MIRROR-IDLE")));
         Reply reply = refused("undo", Pair.GROUP);
         assertThat(reply.text())
                 .contains(
