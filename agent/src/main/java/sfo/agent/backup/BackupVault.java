@@ -144,7 +144,7 @@ final class BackupVault {
 
     /** What a peer asked for, of a backup of this appliance's own. */
     BackupMessage.Parts supply(BackupRef ref, List<Integer> wanted) throws IOException, BadBackup {
-        Loaded loaded = load(ref);
+        Loaded loaded = loadIfKept(ref);
         ConfigBackup backup = loaded.backup();
         List<String> parts = BackupParts.split(backup.payload(), loaded.header().parts());
         Map<Integer, String> supplied = wanted.stream()
@@ -230,7 +230,7 @@ final class BackupVault {
 
     /** See {@link Backups.Hold}; it survives a restart. */
     BackupRef hold(String saga, BackupRef ref) throws IOException, BadBackup {
-        load(ref);
+        loadIfKept(ref);
         store.hold(saga, ref);
         inUse.put(saga, ref);
         return ref;
@@ -296,6 +296,14 @@ final class BackupVault {
             }
         }
         return texts;
+    }
+
+    /** A backup can expire while a request for it is on its way. That must not list it as damaged. */
+    private Loaded loadIfKept(BackupRef ref) throws IOException, BadBackup {
+        if (index.of(ref.appliance()).stream().noneMatch(kept -> kept.ref().equals(ref))) {
+            throw new BadBackup("config backup " + ref + " has expired; see: sfo backup list");
+        }
+        return load(ref);
     }
 
     /** Reads a file that was good; one that no longer is, is set aside before this throws. */

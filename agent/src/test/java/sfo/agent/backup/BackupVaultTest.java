@@ -96,6 +96,18 @@ class BackupVaultTest {
     }
 
     @Test
+    void aRequestForAnExpiredBackupDoesNotListItAsDamaged() throws Exception {
+        BackupVault own = open("a");
+        BackupRef expired =
+                own.make(FIRST, true, Optional.empty()).orElseThrow().ref();
+        BackupRef kept = own.make(FIRST, true, Optional.empty()).orElseThrow().ref();
+
+        assertThatThrownBy(() -> own.supply(expired, List.of(0))).isInstanceOf(BadBackup.class);
+        assertThatThrownBy(() -> own.hold("saga", expired)).isInstanceOf(BadBackup.class);
+        assertThat(own.all()).extracting(backup -> backup.ref()).containsExactly(kept);
+    }
+
+    @Test
     void tornAtAnyByteIsFound() throws Exception {
         BackupRef ref =
                 open("a").make(FIRST, false, Optional.empty()).orElseThrow().ref();
