@@ -67,6 +67,7 @@ public final class FixtureRecorder {
     private void recordAutomaticFailover() throws Exception {
         Path folder = Files.createTempDirectory("sfo-fixture");
         try (Pair three = Pair.off(folder, "a", "b", "c")) {
+            Fixtures.enableAlerts(folder, "b");
             serve(three, folder, "--lease", "4");
             three.a.must("group", "set", Pair.GROUP, "--auto-failover", "on");
             three.a.must("backup", "now");

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,14 @@ public final class Fixtures {
     public static void writeReport(Path folder, JsonNode group, JsonNode history, JsonNode backups) throws IOException {
         Files.writeString(
                 folder.resolve(REPORTED), Json.text(Map.of("group", group, "history", history, "backups", backups)));
+    }
+
+    /** An agent tracks alerts only if it has a channel. */
+    static void enableAlerts(Path folder, String appliance) throws IOException {
+        Files.writeString(
+                folder.resolve(appliance + "/sfo.conf"),
+                "sfo.alerts.command = [ /bin/true ]\n",
+                StandardOpenOption.APPEND);
     }
 
     /** Packs the report, the keys and the given directories below {@code folder}. */

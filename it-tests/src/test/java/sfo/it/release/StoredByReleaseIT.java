@@ -73,6 +73,7 @@ class StoredByReleaseIT {
                     .readTree(three.b.data().resolve("alerts.json").toFile())
                     .findValuesAsText("since");
             assertThat(stored).isNotEmpty();
+            Fixtures.enableAlerts(folder, "b");
             three.b.start();
             three.until(
                     "b lists the alert",
@@ -111,13 +112,17 @@ class StoredByReleaseIT {
         assertThat(reported.path("history").findValuesAsText("started"))
                 .isNotEmpty()
                 .isSubsetOf(active.must("history").json().findValuesAsText("started"));
+        // Version 0.1.0 can list an expired backup as damaged, without a checksum.
+        List<String> checksums = reported.path("backups").findValuesAsText("sha256").stream()
+                .filter(sum -> !sum.isEmpty())
+                .toList();
+        assertThat(checksums).isNotEmpty();
         pair.until(
                 "all config backups are listed",
                 () -> active.must("backup", "list")
                         .json()
                         .findValuesAsText("sha256")
-                        .containsAll(reported.path("backups").findValuesAsText("sha256")));
-        assertThat(reported.path("backups").findValuesAsText("sha256")).isNotEmpty();
+                        .containsAll(checksums));
         pair.all.forEach(appliance -> appliance.must("backup", "verify"));
     }
 }
