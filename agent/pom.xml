@@ -109,6 +109,8 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
+          <!-- Many tests create RSA keys, and only the optimizing compiler has intrinsics for that arithmetic -->
+          <argLine>@{argLine} ${jvm.native.flags} -XX:+UseSerialGC</argLine>
           <properties>
             <configurationParameters>${junit.classes.at.once}</configurationParameters>
           </properties>
