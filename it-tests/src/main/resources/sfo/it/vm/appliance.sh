@@ -28,7 +28,8 @@ mount -t devpts none /dev/pts
 mount --bind /usr/lib/uml/modules /lib/modules
 mkdir -p /run/lock /run/home
 # what is written here is on the real machine
-mount -t hostfs -o "$home" none /run/home
+# The new mount API has no unnamed options.
+LIBMOUNT_FORCE_MOUNT2=always mount -t hostfs -o "$home" none /run/home
 printf '127.0.0.1 localhost\n10.77.0.11 a\n10.77.0.12 b\n10.77.0.50 client\n' >/etc/hosts
 printf 'nameserver 127.0.0.1\noptions attempts:1 timeout:1\n' >/etc/resolv.conf
 cp "$home/drbd.conf" /etc/drbd.conf
