@@ -156,14 +156,19 @@ public final class NbdDevices {
             return false;
         }
         try {
-            ask(
-                    RECONFIGURE,
-                    to(socket, client).number(INDEX, number(device.get())).number(SIZE_BYTES, offered.bytes()));
-            return true;
+            ask(RECONFIGURE, to(socket, client).number(INDEX, number(device.get())));
         } catch (GenericNetlink.Refused givenUp) { // for an unmount that did not end, say
             disconnect(socket, call);
             return false;
         }
+        // A second request: in Linux 6.12, a resize waits for the queued requests, and those wait for the socket.
+        ask(
+                RECONFIGURE,
+                new Attributes()
+                        .text(BACKEND_IDENTIFIER, OURS + socket)
+                        .number(INDEX, number(device.get()))
+                        .number(SIZE_BYTES, offered.bytes()));
+        return true;
     }
 
     private void begun(OptionalInt number, Path socket) throws IOException, HostException {
