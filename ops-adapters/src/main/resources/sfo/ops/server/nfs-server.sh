@@ -5,8 +5,15 @@
 set -e
 rpcbind &
 rpcbind=$!
+# NFS-Ganesha 6 exits without CAP_SYS_RESOURCE unless that is allowed. Its RPC library shuts a UDP socket down after the
+# first request and then spins, which fails a kernel client's mount. Version 4 has neither fault. See NfsGlobals.
+case $(ganesha.nfsd -v) in
+*"Release = V"[234].*) ;;
+*) sed -i 's/^    Enable_UDP = /    Allow_Set_Io_Flusher_Fail = true; Enable_UDP = false; #&/' "$1/ganesha.conf" ;;
+esac &
+options=$!
 bus=$(dbus-daemon --config-file="$1/dbus.conf" --fork --print-pid)
-wait $rpcbind || {
+{ wait $options && wait $rpcbind; } || {
     # nothing of a server that did not start is left
     kill "$bus"
     exit 1

@@ -28,11 +28,10 @@ if [ -d /proc/sys/fs/nfs ]; then mount -n -t tmpfs none /proc/sys/fs/nfs; fi
 # The daemons run as the owner of their directory. The ID of statd can differ between appliances.
 user=$(id -u statd 2>/dev/null || echo 65534)
 chown -R "$user:65534" /var/lib/nfs
-# rpc.statd does not flush the directory. It runs this before it answers, so no lock is granted without a durable record.
-printf '#!/bin/sh\nexec sync /var/lib/nfs/sm\n' >$work/flush
-chmod 755 $work/flush
+cp "$folder/status-callout.sh" $work/callout
+chmod 755 $work/callout
 # Distributions build rpc.statd with different default directories.
-rpc.statd --state-directory-path /var/lib/nfs --no-notify --port 32765 --ha-callout $work/flush
+rpc.statd --state-directory-path /var/lib/nfs --no-notify --port 32765 --ha-callout $work/callout
 
 # The grace period counts from when clients can reach the server.
 restart_grace() {

@@ -28,21 +28,12 @@ final class NfsGlobals {
 
     private static final String LOCKS = "    Enable_NLM = true;\n";
 
-    private static final String CORE = "NFS_CORE_PARAM {\n";
-
-    /** NFS-Ganesha 6 exits without CAP_SYS_RESOURCE unless this is set. Older versions log it as unknown. */
-    private static final String START_OPTIONS = "    Allow_Set_Io_Flusher_Fail = true;\n";
+    /** What {@code nfs-server.sh} puts in front of the line that enables UDP, for NFS-Ganesha 5 and later. */
+    private static final String START_OPTIONS = "    Allow_Set_Io_Flusher_Fail = true; Enable_UDP = false; #";
 
     private NfsGlobals() {}
 
-    /**
-     * Adds the options that matter only while the server starts. They are not part of the configuration that the agent
-     * compares, so an upgraded agent does not restart a server that runs without them.
-     */
-    static String withStartOptions(String config) {
-        return config.replace(CORE, CORE + START_OPTIONS);
-    }
-
+    /** The file as it was rendered. Options that depend on the host are no reason to restart a server. */
     static String withoutStartOptions(String file) {
         return file.replace(START_OPTIONS, "");
     }
@@ -55,11 +46,11 @@ final class NfsGlobals {
         StringBuilder out = new StringBuilder();
         out.append("# Made by simple-failover for group ").append(server.group());
         out.append("; changes are lost. See: sfo share\n");
-        out.append(CORE + "    Protocols = 3, 4;\n    NFS_Port = 2049;\n    MNT_Port = 20048;\n");
+        out.append("NFS_CORE_PARAM {\n    Protocols = 3, 4;\n    NFS_Port = 2049;\n    MNT_Port = 20048;\n");
         out.append("    mount_path_pseudo = true;\n    fsid_device = false;\n");
         boolean locks = NfsLocks.enabled(server.shares());
         if (locks) {
-            // The status monitor reports a client's reboot over UDP. The exports still accept only TCP.
+            // Some clients lock over UDP. The exports still accept only TCP.
             out.append(LOCKS + "    NLM_Port = 32803;\n    Enable_RQUOTA = false;\n    Enable_UDP = true;\n}\n");
         } else {
             out.append("    Enable_NLM = false;\n    Enable_RQUOTA = false;\n    Enable_UDP = Mount;\n}\n");

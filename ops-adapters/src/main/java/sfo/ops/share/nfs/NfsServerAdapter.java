@@ -96,10 +96,6 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         return NfsGlobals.withoutStartOptions(RunFiles.read(server.file(CONF)));
     }
 
-    private static void writeConfig(Server server, String config) throws HostException {
-        RunFiles.write(server.file(CONF), NfsGlobals.withStartOptions(config));
-    }
-
     private boolean lostMonitor(Server server, String config) throws HostException {
         return NfsGlobals.enablesLocks(config) && !servers.programs(server).containsKey(StatusMonitor.PROGRAM);
     }
@@ -202,7 +198,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
     private void reload(Server server, String config, Call call) throws HostException {
         Path log = server.file("ganesha.log");
         int read = RunFiles.read(log).length();
-        writeConfig(server, config);
+        RunFiles.write(server.file(CONF), config);
         for (ProcessHandle process : servers.processes(server)) {
             if (RunFiles.read(Path.of("/proc/" + process.pid() + "/comm")).startsWith("ganesha")) {
                 exec.tell(call, "kill", "-HUP", Long.toString(process.pid()));
@@ -225,7 +221,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
             throws HostException {
         PortMapper.require();
         stop(server, call);
-        writeConfig(server, config);
+        RunFiles.write(server.file(CONF), config);
         RunFiles.write(server.file("dbus.conf"), bus(server));
         String script = servers.script("nfs-server.sh", server).toString();
         List<String> argv =

@@ -47,6 +47,7 @@ final class StatusMonitor {
         Path directory = state.resolve(DIRECTORY);
         beginRecovery(directory);
         servers.script("status-monitor.sh", server);
+        servers.script("status-callout.sh", server);
         return List.of(directory.toString(), Integer.toString(NfsGlobals.GRACE));
     }
 

@@ -221,6 +221,21 @@ class NfsServerOnHostTest extends AdapterContract<NfsServer> {
         assertThat(lab.client("nfs-cat", url("one/hello", 3)).out()).isEqualTo("hello from one");
     }
 
+    /** A kernel client asks the port mapper, tries the port over UDP, and then sends its request there. */
+    @Test
+    void aUdpPortIsOfferedOnlyIfItKeepsAnswering() throws Exception {
+        adapter("a").apply(server(nfs("one", 1, "one")), call());
+        lab.open();
+        boolean offered = lab.client("rpcinfo", "-p", ADDRESS)
+                .out()
+                .lines()
+                .anyMatch(line -> line.matches(" *100005 +3 +udp .*"));
+        for (int request = 0; request < 3; request++) {
+            Exec.Output reply = lab.client("rpcinfo", "-T", offered ? "udp" : "tcp", ADDRESS, "100005", "3");
+            assertThat(reply.ok()).as("%s", reply).isTrue();
+        }
+    }
+
     @Test
     void aServerThatAnEarlierReleaseStartedIsNotRestarted() throws Exception {
         NfsServer server = server(nfs("one", 1, "one"));
@@ -241,6 +256,7 @@ class NfsServerOnHostTest extends AdapterContract<NfsServer> {
         Path bin = Files.createDirectory(dir.resolve("vol/bin"));
         Scripts.write(bin.resolve("ganesha.nfsd"), """
                 #!/bin/sh
+                [ "$1" != -v ] || exit 0
                 for log; do :; done
                 printf 'main :FATAL :the cause\\nframe 1\\nframe 2\\nframe 3\\nframe 4\\n' >"$log"
                 exit 2
