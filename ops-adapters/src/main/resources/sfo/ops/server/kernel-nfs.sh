@@ -46,7 +46,10 @@ start)
 change) exported "$2" ;;
 stop)
     mount -n -t nfsd none /proc/fs/nfsd
-    echo 0 >/proc/fs/nfsd/threads
+    # Linux 6.12 rejects this write unless threads are running, although it closes the sockets.
+    if [ "$(cat /proc/fs/nfsd/threads /proc/fs/nfsd/portlist)" != 0 ]; then
+        echo 0 >/proc/fs/nfsd/threads || [ "$(cat /proc/fs/nfsd/threads)" = 0 ]
+    fi
     # it holds on to folders that it knows from requests, until a time that has passed
     for cache in nfsd.export nfsd.fh auth.unix.ip auth.unix.gid; do
         date -d '1 second' +%s >/proc/net/rpc/$cache/flush
