@@ -181,6 +181,7 @@ class RefusalsIT extends PairStories {
                 "a says that it has writes of its own",
                 () -> pair.b.sfo("undo", Pair.GROUP).codes().contains("MIRROR-DIVERGED"));
         assertThat(pair.onTheWire()).containsExactly("b");
+        pair.until("a has joined the cluster", pair::allUp);
         pair.b.must("undo", Pair.GROUP, "--accept-loss", "--dry-run");
         assertThat(pair.keptOn(pair.a)).isEmpty();
         pair.b.must("undo", Pair.GROUP, "--accept-loss");
