@@ -191,7 +191,8 @@ final class VmLab implements Lab {
     String must(String appliance, String script) throws IOException {
         String said = typed(appliance, "set -e\n" + script + "\necho " + WELL).strip();
         if (!said.endsWith(WELL)) {
-            throw new IOException("on " + appliance + ":\n" + script.indent(4) + "failed: " + said);
+            throw new IOException("on " + appliance + ":\n" + script.indent(4) + "failed: " + said
+                    + "\nits kernel logged:\n" + typed(appliance, "dmesg | tail -n 8"));
         }
         return said.substring(0, said.length() - WELL.length()).strip();
     }
