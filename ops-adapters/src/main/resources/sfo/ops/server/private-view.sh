@@ -6,6 +6,8 @@
 # written to the file "begun" beside MOUNTS when the view is complete or has failed.
 # A volume of another group that stayed in this view would stay mounted here after that group had left this host.
 set -e
+# The agent's working directory may not be part of the view.
+cd /
 mounts=$1
 begun=${mounts%/*}/begun
 trap 'echo $$ >"$begun"' EXIT

@@ -135,7 +135,9 @@ class NfsLocksOnHostTest {
                     .as("the state number of the second start")
                     .isEqualTo(5);
         }
-        assertThat(dir.resolve("b/servers/" + lab.group + "/nfs/output.log")).isEmptyFile();
+        assertThat(dir.resolve("b/servers/" + lab.group + "/nfs/output.log"))
+                .content()
+                .isEmpty();
         adapter("b").revert(server, Facts.NOTHING, call());
         assertThat(lab.processes()).isEmpty();
         assertThat(dir.resolve("vol/.sfo/statd/previous/" + CLIENT))
