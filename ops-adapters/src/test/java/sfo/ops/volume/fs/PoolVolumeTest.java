@@ -196,7 +196,11 @@ class PoolVolumeTest {
         assertThat(exec.endOrphans(cut.tag(), call())).isPositive();
         sending.get(20, TimeUnit.SECONDS);
         assertThat(volume.sent(THERE, call())).containsExactly("s1");
-        volume.send("s2", Optional.of("s1"), THERE, call());
+        // The daemon keeps the dataset busy until it has discarded the partial stream.
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(30))
+                .ignoreExceptionsMatching(e -> String.valueOf(e.getMessage()).contains("dataset is busy"))
+                .untilAsserted(() -> volume.send("s2", Optional.of("s1"), THERE, call()));
         assertThat(volume.sent(THERE, call())).containsExactly("s1", "s2");
     }
 
