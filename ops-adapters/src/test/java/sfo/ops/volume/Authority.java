@@ -8,11 +8,14 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
+import org.awaitility.Awaitility;
 import sfo.config.load.Settings;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
@@ -84,13 +87,16 @@ public final class Authority {
         return context;
     }
 
-    /** From now on the certificate of that appliance is one that ended yesterday. */
+    /** From now on the certificate of that appliance is one that has expired. */
     public void expire(String appliance) throws HostException {
         String request =
                 openssl(List.of("req", "-new", "-key", file(appliance + ".key"), "-subj", "/CN=" + appliance), "");
-        List<String> words = new ArrayList<>(List.of("x509", "-req", "-days", "-1", "-out", file(appliance + ".crt")));
+        List<String> words = new ArrayList<>(List.of("x509", "-req", "-days", "0", "-out", file(appliance + ".crt")));
         words.addAll(List.of("-CA", file("ca.crt"), "-CAkey", file("ca.key"), "-CAcreateserial"));
         openssl(words, request);
+        // OpenSSL 3.4 and later refuse a negative validity. This one includes the current second.
+        Instant expired = Instant.now().truncatedTo(ChronoUnit.SECONDS).plusMillis(1_100);
+        Awaitility.await().until(() -> Instant.now().isAfter(expired));
     }
 
     private String openssl(List<String> words, String input) throws HostException {
