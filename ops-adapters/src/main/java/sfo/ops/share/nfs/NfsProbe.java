@@ -90,8 +90,7 @@ public final class NfsProbe {
                 Rpc mount = new Rpc(server, port(mapper, MOUNT), millis(call));
                 Rpc nfs = new Rpc(server, port(mapper, NFS), millis(call))) {
             for (NfsExport export : exports) {
-                said.put(
-                        export.share().name(), askOne(mount, nfs, export.paths().get(0)));
+                said.put(export.share().name(), askOne(mount, nfs, export));
             }
             mount.call(MOUNT, 3, UNMOUNT_ALL, new Rpc.Xdr());
         } catch (IOException e) {
@@ -109,8 +108,8 @@ public final class NfsProbe {
         return port;
     }
 
-    private static String askOne(Rpc mount, Rpc nfs, String path) throws IOException {
-        Rpc.Xdr folder = new Rpc.Xdr().text(path);
+    private static String askOne(Rpc mount, Rpc nfs, NfsExport export) throws IOException {
+        Rpc.Xdr folder = new Rpc.Xdr().text(export.paths().get(0));
         ByteBuffer mounted = mount.call(MOUNT, 3, 1, folder);
         int refused = mounted.getInt();
         if (refused != 0) {
@@ -122,7 +121,9 @@ public final class NfsProbe {
         if (status == OK) {
             status = lookUp(nfs, handle, Rpc.User.ROOT);
         }
-        if (status == ACCES) {
+        // With Manage_Gids, the server would look the owner up, perhaps in a directory service that it cannot reach
+        // yet.
+        if (status == ACCES && !export.share().options().containsKey("Manage_Gids")) {
             status = lookUpAsOwner(nfs, handle);
         }
         return switch (status) {

@@ -283,6 +283,24 @@ class NfsServerOnHostTest extends AdapterContract<NfsServer> {
                 .allSatisfy((share, fault) -> assertThat(fault).as(share).matches(broken ? ".*ERR_PERM.*" : ""));
     }
 
+    @Test
+    void aRestrictedDirectoryOfAnUnknownOwnerAnswersWithManagedGroups() throws Exception {
+        shell("chown 4711:4711 vol/two; chmod 700 vol/two");
+        NfsServer server = server(new Share(
+                "managed",
+                Share.Protocol.NFS,
+                "tank",
+                "two",
+                false,
+                false,
+                List.of(),
+                1,
+                Map.of("Manage_Gids", "true")));
+        adapter("a").apply(server, call());
+        assertThat(new NfsProbe(lab.exec).ask(lab.group, ADDRESS, server.shares(), call()))
+                .containsEntry("managed", "");
+    }
+
     /** The behaviour behind the warning NFS-REMOUNT-NEEDED. */
     @Test
     void aHandleGoesStaleOnABtrfsSnapshotReplicaUntilTheClientRemounts() throws Exception {
