@@ -420,7 +420,8 @@ public final class GroupServers {
      * @param grace how long they may take to end by themselves before they are killed
      */
     public void stop(Server server, Duration grace, Call call) throws HostException {
-        if (hasExited(server)) {
+        // A command that ran in the view to its end, such as a domain join, has no output log.
+        if (hasExited(server) && Files.exists(server.file("output.log"))) {
             LOG.warn("{} had exited: {}", server.unit(), ServerLogs.quote(server.folder()));
         }
         List<ProcessHandle> left = processes(server);

@@ -1,5 +1,11 @@
 package sfo.ops.server;
 
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,6 +15,7 @@ import sfo.ops.api.HostException;
 
 /** Quotes a server's logs in error messages. The logs themselves are removed when the server is stopped. */
 public final class ServerLogs {
+    private static final int BYTES = 64 << 10;
     private static final int LINES = 3;
     private static final int LINE_LENGTH = 400;
 
@@ -25,12 +32,24 @@ public final class ServerLogs {
         List<String> quotes = new ArrayList<>();
         for (Path file : RunFiles.list(directory).stream().sorted().toList()) {
             String name = String.valueOf(file.getFileName());
-            String lines = name.endsWith(".log") ? select(RunFiles.read(file)) : "";
+            String lines = name.endsWith(".log") ? select(end(file)) : "";
             if (!lines.isEmpty()) {
                 quotes.add(name + ": " + lines);
             }
         }
         return quotes.isEmpty() ? "the server logged nothing" : String.join("; ", quotes);
+    }
+
+    /** A log can be larger than the agent's heap. */
+    private static String end(Path log) throws HostException {
+        try (InputStream in = Files.newInputStream(log)) {
+            in.skipNBytes(Math.max(0, Files.size(log) - BYTES));
+            return new String(in.readNBytes(BYTES), StandardCharsets.UTF_8);
+        } catch (NoSuchFileException | EOFException rotated) {
+            return "";
+        } catch (IOException e) {
+            throw new HostException("cannot read " + log + ": " + e.getMessage(), e);
+        }
     }
 
     static String select(String log) {

@@ -23,12 +23,12 @@ class ServerLogsTest {
 
     @Test
     void quotesEveryLogBrieflyAndNoOtherFile(@TempDir Path directory) throws Exception {
-        Files.writeString(directory.resolve("output.log"), "x".repeat(100_000));
+        Files.writeString(directory.resolve("output.log"), "an old error\n" + "x".repeat(100_000));
         Files.writeString(directory.resolve("smbd.log"), "the cause");
         Files.writeString(directory.resolve("smb.conf"), "a setting");
         assertThat(ServerLogs.quote(directory))
                 .contains("xxx", "the cause")
-                .doesNotContain("a setting")
+                .doesNotContain("a setting", "an old error")
                 .hasSizeLessThan(500);
     }
 }
