@@ -181,8 +181,9 @@ public final class GroupRules {
     }
 
     /**
-     * The claim for a failover from a fenced appliance. That appliance may have taken back a handover while it was cut off, and
-     * must not outrank its successor when it returns.
+     * The claim for a failover from a fenced appliance, or in a group with a spare. The failed appliance may have taken back a
+     * handover while it was cut off, and must not outrank its successor when it returns. A successor that mirrors to a spare
+     * has no standalone writes that would keep that appliance from resuming.
      *
      * @param next the lowest claim above all known ones, which has the generation of an offer
      */
