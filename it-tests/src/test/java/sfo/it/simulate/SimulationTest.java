@@ -103,7 +103,7 @@ class SimulationTest {
         assertThat(tally.automaticFailovers()).as("%s", tally).isGreaterThan(schedules / 4);
     }
 
-    /** Maintenance begins during an automatic failover; a giver returns superseded; a clock is set back. */
+    /** Maintenance begins during an automatic failover; a giver returns superseded; a clock is set back; a giver that was cut off returns to a group with a spare; an agent dies while a unit is added. */
     @ParameterizedTest
     @ValueSource(
             longs = {
@@ -115,7 +115,9 @@ class SimulationTest {
                 3_000_036_187L,
                 3_000_000_489L,
                 3_000_003_669L,
-                3_000_007_009L
+                3_000_007_009L,
+                2_025_952_135L,
+                3_525_952_348L
             })
     void schedulesThatOnceFailedHold(long seed) {
         assertThat(Simulation.run(new Core(), seed).violation()).isEmpty();

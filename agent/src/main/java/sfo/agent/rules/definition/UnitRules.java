@@ -8,6 +8,8 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
 import sfo.protocol.model.ResourceNames;
+import sfo.protocol.plan.Plan;
+import sfo.protocol.plan.Resource;
 
 /** Adds and removes a group's systemd units. An invalid change throws {@link Invalid}. */
 public final class UnitRules {
@@ -37,6 +39,17 @@ public final class UnitRules {
         }
         return group.withUnits(
                 group.units().stream().filter(other -> !other.equals(unit)).toList());
+    }
+
+    /** The units that a serving plan has started, and the defined ones that it leaves out because they are skipped. */
+    public static List<String> served(GroupDefinition group, Plan plan, List<String> skipped) {
+        List<String> started = plan.steps().stream()
+                .flatMap(step ->
+                        step.resource() instanceof Resource.SystemdUnit unit ? Stream.of(unit.unit()) : Stream.empty())
+                .toList();
+        Stream<String> kept = group.units().stream()
+                .filter(unit -> started.contains(unit) || skipped.contains(ResourceNames.unit(unit)));
+        return Stream.concat(kept, started.stream()).distinct().toList();
     }
 
     /** Empty if the appliance that reports {@code group} cannot tell. */

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import sfo.agent.rules.definition.InterfaceRules;
+import sfo.agent.rules.definition.UnitRules;
 import sfo.agent.rules.saga.InterfaceRestart;
 import sfo.agent.rules.saga.SagaState;
 import sfo.protocol.control.Answer;
@@ -130,10 +131,13 @@ final class InterfaceChange {
         List<FailoverInterface> served = t.definition().interfaces().stream()
                 .map(slot -> served(slot, saga.plan()))
                 .toList();
-        if (!served.equals(t.definition().interfaces())) {
-            t.define(t.definition().withInterfaces(served));
+        List<String> units =
+                UnitRules.served(t.definition(), saga.plan(), t.state().skipped());
+        if (!served.equals(t.definition().interfaces())
+                || !units.equals(t.definition().units())) {
+            t.define(t.definition().withInterfaces(served).withUnits(units));
             t.act(new MemberEffect.Warn("group " + t.me.group()
-                    + ": a change of a failover interface was interrupted; to see the result, run: sfo group show "
+                    + ": a change of a failover interface or unit was interrupted; to see the result, run: sfo group show "
                     + t.me.group()));
         }
     }
