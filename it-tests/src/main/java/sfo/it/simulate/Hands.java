@@ -292,7 +292,9 @@ final class Hands {
     private String act(Step step, boolean served) {
         Resource resource = step.resource();
         if (resource instanceof Resource.PrimaryVolume p) {
-            String error = part.group.mirror.promote(part, p.claim());
+            // As in PrimaryAdapter, a running primary keeps its link when its volume is changed.
+            boolean running = served && part.isPrimary() && !part.side.broken && part.side.claim.equals(p.claim());
+            String error = running ? "" : part.group.mirror.promote(part, p.claim());
             if (!error.isEmpty()) {
                 return error;
             }
