@@ -103,7 +103,7 @@ class SimulationTest {
         assertThat(tally.automaticFailovers()).as("%s", tally).isGreaterThan(schedules / 4);
     }
 
-    /** Maintenance begins during an automatic failover; a giver returns superseded; a clock is set back; a giver that was cut off returns to a group with a spare; an agent dies while a unit is added. */
+    /** Among them: maintenance during an automatic failover, a superseded giver, a clock set back, and moves with a spare. */
     @ParameterizedTest
     @ValueSource(
             longs = {
@@ -117,7 +117,9 @@ class SimulationTest {
                 3_000_003_669L,
                 3_000_007_009L,
                 2_025_952_135L,
-                3_525_952_348L
+                3_525_952_348L,
+                2_077_001_052L,
+                1_077_000_421L
             })
     void schedulesThatOnceFailedHold(long seed) {
         assertThat(Simulation.run(new Core(), seed).violation()).isEmpty();

@@ -260,8 +260,8 @@ final class FailoverFlow {
         List<Reason> reasons = FencingFlow.against(t, f, a.from(), found);
         List<Reason> refusing = UndoRules.refusing(reasons, request.override(), request.acceptLoss());
         Claim next = t.nextClaim(t.me.self(), Optional.of(a.group()));
-        boolean hasSpare = a.group().members().stream().anyMatch(a.group()::isSpare);
-        Claim claim = FencingFlow.foundOff(a) || hasSpare ? GroupRules.aboveATakeBack(next) : next;
+        Claim claim =
+                FencingFlow.foundOff(a) || SpareRules.hasSpare(a.group()) ? GroupRules.aboveATakeBack(next) : next;
         Plan plan = t.plan(a.group(), a.from(), claim, List.of(), request.mac(), request.skip());
         if (!refusing.isEmpty()) {
             t.show(

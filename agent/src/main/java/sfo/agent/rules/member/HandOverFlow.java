@@ -10,6 +10,7 @@ import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.LeaseRules;
 import sfo.agent.rules.member.HandOver.Asking;
 import sfo.agent.rules.member.HandOver.Giving;
+import sfo.agent.rules.readiness.SpareRules;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.agent.rules.saga.SagaRequest;
 import sfo.agent.rules.saga.SagaState;
@@ -232,7 +233,8 @@ final class HandOverFlow {
 
     /**
      * A silent receiver may only be cut off, and a group with a lease or a fence device must survive that. Only a lease
-     * has stopped the receiver by now, and until then it may have acknowledged writes without its mirror.
+     * has stopped the receiver by now, and until then it may have acknowledged writes without its mirror. With a
+     * spare, the receiver may also have ended the mirror itself, to move the replica.
      */
     private static boolean silenceSuffices(DecisionContext t, Giving g) {
         if (LeaseRules.binds(t.definition())) {
@@ -240,7 +242,7 @@ final class HandOverFlow {
         }
         return FencingFlow.device(t, g.to()).isEmpty()
                 && t.definition().autoFailover().isEmpty()
-                && !(g.mayLackWrites() && isDisconnected(t));
+                && !((g.mayLackWrites() || SpareRules.hasSpare(t.definition())) && isDisconnected(t));
     }
 
     private static boolean isDisconnected(DecisionContext t) {

@@ -20,6 +20,10 @@ public final class SpareRules {
 
     private SpareRules() {}
 
+    public static boolean hasSpare(GroupDefinition group) {
+        return group.members().stream().anyMatch(group::isSpare);
+    }
+
     /**
      * Why a failover to a spare is refused. A spare that was the standby once still has a complete older copy. It may serve
      * that, at a loss, only if the standby cannot take over.
