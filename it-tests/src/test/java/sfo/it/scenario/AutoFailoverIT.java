@@ -108,7 +108,9 @@ class AutoFailoverIT {
                 assertThat(site.must("a", "status")).contains("AUTO-FAILOVER-STOPPED");
                 site.needNothingLost(client);
             }
-            site.must("a", ON);
+            // The setting needs every member, and b restarts its actor system before it rejoins.
+            site.awaitReady("a", "b");
+            site.sfo.awaitDone("a", ServedGroup.LIMIT, ON.split(" "));
             assertThat(site.must("a", "status")).doesNotContain("AUTO-FAILOVER-STOPPED");
         }
     }
