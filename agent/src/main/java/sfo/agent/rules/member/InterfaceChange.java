@@ -1,23 +1,16 @@
 package sfo.agent.rules.member;
 
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import sfo.agent.rules.definition.InterfaceRules;
-import sfo.agent.rules.definition.UnitRules;
-import sfo.agent.rules.saga.InterfaceRestart;
-import sfo.agent.rules.saga.SagaState;
 import sfo.protocol.control.Answer;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
-import sfo.protocol.model.Nic;
 import sfo.protocol.peer.GroupMessage;
-import sfo.protocol.plan.Plan;
 
 /**
  * Gives a served group new failover addresses.
@@ -112,53 +105,5 @@ final class InterfaceChange {
     /** Removes the new addresses from the definition, if the operation in progress added any. */
     static void withdraw(DecisionContext t) {
         transition(t).ifPresent(it -> t.define(t.definition().withInterfaces(it.from())));
-    }
-
-    /**
-     * The saga and the definition are stored separately, so an agent that stopped during a change may find them different.
-     * The saga knows what is served, and the definition follows it.
-     */
-    static void follow(DecisionContext t, String id, SagaState saga) {
-        boolean idle = t.exists()
-                && t.holds()
-                && !t.state().abstains()
-                && t.operation.isEmpty()
-                && t.state().openOperation().isEmpty()
-                && t.state().servingSaga().equals(Optional.of(id));
-        if (!idle || saga.ended().isEmpty() || saga.back() || saga.adjusting().isPresent()) {
-            return;
-        }
-        List<FailoverInterface> served = t.definition().interfaces().stream()
-                .map(slot -> served(slot, saga.plan()))
-                .toList();
-        List<String> units =
-                UnitRules.served(t.definition(), saga.plan(), t.state().skipped());
-        if (!served.equals(t.definition().interfaces())
-                || !units.equals(t.definition().units())) {
-            t.define(t.definition().withInterfaces(served).withUnits(units));
-            t.act(new MemberEffect.Warn("group " + t.me.group()
-                    + ": a change of a failover interface or unit was interrupted; to see the result, run: sfo group show "
-                    + t.me.group()));
-        }
-    }
-
-    /** A plan can have a MAC address for one failover only, and outdated NICs of other members. Neither is adopted. */
-    private static FailoverInterface served(FailoverInterface defined, Plan plan) {
-        return plan.steps().stream()
-                .flatMap(step -> InterfaceRestart.opened(step).stream())
-                .filter(slot -> slot.slot().equals(defined.slot()))
-                .findFirst()
-                .map(slot -> {
-                    Map<String, Nic> nics = new HashMap<>(defined.nics());
-                    nics.computeIfPresent(plan.appliance(), slot.nics()::getOrDefault);
-                    return new FailoverInterface(
-                            slot.slot(),
-                            slot.addresses(),
-                            defined.mac(),
-                            slot.gateways(),
-                            slot.routes(),
-                            Map.copyOf(nics));
-                })
-                .orElse(defined);
     }
 }

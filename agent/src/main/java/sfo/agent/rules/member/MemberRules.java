@@ -94,7 +94,7 @@ public final class MemberRules {
         } else if (input instanceof Input.SagaLooked in) {
             ServiceMonitor.looked(t, in);
         } else if (input instanceof Input.SagaServes in) {
-            InterfaceChange.follow(t, in.saga(), in.state());
+            InterruptedChange.reconcile(t, in.saga(), in.state());
         } else if (input instanceof Input.SagaEnded in) {
             ResumeFlow.sagaEnded(t, in.saga(), in.state());
         } else if (input instanceof Input.SagaNeverOpened in) {
