@@ -98,14 +98,14 @@ public enum ReasonCode {
     HOME_SILENT(Area.OWNERSHIP, "On undo, the home is unreachable", "Start the home and its agent", Weight.BLOCKS),
     IN_MAINTENANCE(
             Area.OWNERSHIP,
-            "A member is in [maintenance](runbook.md#planned-maintenance). A move or undo to it is refused; a failover is not",
+            "A member is in [maintenance](maintenance.md). A move or undo to it is refused; a failover is not",
             "Run `sfo maintenance off APPLIANCE` when the work is finished",
             Weight.BLOCKS,
             Weight.WARNS),
     MAINTENANCE_OUTAGE(
             Area.OWNERSHIP,
             "The group's lease or link-loss policy stops clients while the appliance in maintenance is down",
-            "See [Planned maintenance](runbook.md#planned-maintenance)",
+            "See [Planned maintenance](maintenance.md)",
             Weight.WARNS),
     MEMBER_SILENT(
             Area.OWNERSHIP, "A member sends no heartbeats", "Start its agent or repair the network", Weight.BLOCKS),
@@ -206,7 +206,7 @@ public enum ReasonCode {
     MIRROR_FAILED(
             Area.STORAGE,
             "A replica has failed, or its backing is not the recorded disk",
-            "Repair the fault, or [rebuild the replica](runbook.md#an-appliance-was-reinstalled-or-has-a-new-disk)",
+            "Repair the fault, or [rebuild the replica](rebuilding.md#an-appliance-was-reinstalled-or-has-a-new-disk)",
             Weight.BLOCKS),
     MIRROR_IDLE(
             Area.STORAGE,
@@ -222,7 +222,7 @@ public enum ReasonCode {
     MIRROR_MISSING(
             Area.STORAGE,
             "A member has no replica of the volume",
-            "[Rebuild the replica](runbook.md#an-appliance-was-reinstalled-or-has-a-new-disk)",
+            "[Rebuild the replica](rebuilding.md#an-appliance-was-reinstalled-or-has-a-new-disk)",
             Weight.BLOCKS),
     MIRROR_UNFIT(
             Area.STORAGE,
