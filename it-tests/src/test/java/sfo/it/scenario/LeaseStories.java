@@ -68,7 +68,10 @@ abstract class LeaseStories {
 
     @BeforeEach
     void allIsWell() throws Exception {
-        sfo.await("a", "all are up", START, this::allUp);
+        // A returning member is up in a's view before it receives a's messages, so ask each one.
+        for (String appliance : appliances) {
+            sfo.await(appliance, "all are up", START, this::allUp);
+        }
         sfo.await("a", "a serves", START, status -> state(status).equals("NORMAL"));
         // who heard nothing of a since it was given the group back can't know how long to wait for its lease
         for (String appliance : appliances) {
