@@ -26,6 +26,11 @@ class ManySharesIT {
     private static final Pattern STARTED = Pattern.compile("execve\\(\"([^\"]+)\"");
     /** What looks again and again starts one more in a longer failover. */
     private static final int MORE = 10;
+    /**
+     * A slow failover polls longer for the carrier and repeats its inspection of the network, so {@code ip} is counted
+     * separately. One call for each additional LUN would be twice this many.
+     */
+    private static final int MORE_IP = 49;
 
     @BeforeAll
     static void inNamespaces() throws Exception {
@@ -38,7 +43,9 @@ class ManySharesIT {
         Map<String, Integer> many = started(1000, 100, folder.resolve("many"));
         System.out.println("processes started: for a few " + few + ", for many " + many);
         assertThat(few).isNotEmpty();
-        assertThat(sum(many)).as("%s, and for a few: %s", many, few).isLessThanOrEqualTo(sum(few) + MORE);
+        String counts = many + ", and for a few: " + few;
+        assertThat(sum(many, false)).as(counts).isLessThanOrEqualTo(sum(few, false) + MORE);
+        assertThat(sum(many, true)).as(counts).isLessThanOrEqualTo(sum(few, true) + MORE_IP);
     }
 
     /** By program, how often b's agent, or what it started, started it during a failover. */
@@ -74,7 +81,11 @@ class ManySharesIT {
         return started;
     }
 
-    private static int sum(Map<String, Integer> started) {
-        return started.values().stream().mapToInt(Integer::intValue).sum();
+    /** @param ip whether to count {@code ip} alone, or every other program */
+    private static int sum(Map<String, Integer> started, boolean ip) {
+        return started.entrySet().stream()
+                .filter(program -> program.getKey().endsWith("/ip") == ip)
+                .mapToInt(Map.Entry::getValue)
+                .sum();
     }
 }
