@@ -195,11 +195,12 @@ class DoneOrUndoneIT extends LabStories {
 
     /** b can't unmount it, says who keeps it busy, and serves on. */
     private void whileSomebodyStandsInItsVolume(Workload client) throws Exception {
+        // Not afterwards: a dry run reports the busy mount.
+        sfo.awaitDone("b", LIMIT, "undo", Lab.GROUP, "--dry-run");
         String stand = "cd /srv/sfo/" + Lab.GROUP + "/tank && echo stands && exec sleep 120";
         Process somebody = new ProcessBuilder(lab.inside("b", List.of("sh", "-c", stand))).start();
         try {
             assertThat(somebody.inputReader().readLine()).isEqualTo("stands");
-            sfo.awaitDone("b", LIMIT, "undo", Lab.GROUP, "--dry-run");
             Exec.Output reply = type("b", "undo", Lab.GROUP);
             assertThat(reply.exit()).as("%s", reply).isEqualTo(4);
             assertThat((reply.out() + reply.err()).replaceAll("\\s+", " "))
