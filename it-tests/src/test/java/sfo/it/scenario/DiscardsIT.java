@@ -19,25 +19,33 @@ class DiscardsIT extends AdminScenario {
         Labs.assumePossible("tgtd", "iscsi-inq", "qemu-io");
     }
 
+    /** Below 512 MiB, ext4 uses 1 KiB blocks, and writes are not aligned with the blocks of the backing's file system. */
+    @Override
+    String volume() {
+        return "--size 600M";
+    }
+
     @Test
     void aRangeThatTheKernelZeroesReadsAsZerosOnBothReplicas() throws Exception {
         // An unused block at the end of the file system stands in for an inode table.
         String device = shell("a", "losetup --find --show $(losetup -nO BACK-FILE $(findmnt -no SOURCE " + TANK + "))")
                 .strip();
-        shell("a", "dd if=/dev/urandom of=" + device + " bs=1M seek=94 count=1 oflag=direct conv=fsync");
+        shell("a", "dd if=/dev/urandom of=" + device + " bs=1M seek=598 count=1 oflag=direct conv=fsync");
         String outcome = shell(
                 "a",
-                "fallocate -p -o 94M -l 1M " + device + " 2>/dev/null && echo zeroed || blkdiscard -fz -o 94M -l 1M "
+                "fallocate -p -o 598M -l 1M " + device + " 2>/dev/null && echo zeroed || blkdiscard -fz -o 598M -l 1M "
                         + device);
         shell("a", "sync " + device + "; losetup --detach " + device);
         for (String appliance : List.of("a", "b")) {
             assertThat(shell(
                             appliance,
-                            "dd if=" + image(appliance) + " bs=1M skip=94 count=1 iflag=direct | tr -d '\\0' | wc -c"))
+                            "dd if=" + image(appliance) + " bs=1M skip=598 count=1 iflag=direct | tr -d '\\0' | wc -c"))
                     .as("bytes that are not zero on %s after: %s", appliance, outcome)
                     .isEqualTo("0\n");
         }
-        assertThat(shell("a", "fstrim " + TANK + " 2>&1 || true")).contains("not supported");
+        // The loop device may learn only from the first run that discards are refused.
+        assertThat(shell("a", "for run in 1 2; do fstrim " + TANK + " 2>&1 || true; done"))
+                .contains("not supported");
     }
 
     @Test
@@ -45,7 +53,7 @@ class DiscardsIT extends AdminScenario {
         onA("target create demo vm --volume tank --size 32M");
         String identifiers = client("iscsi-inq", "-e", "1", "-c", "131", lun());
         freesSpace("a", List.of("a", "b"));
-        assertThat(expect(4, "a", "target create demo big --volume tank --size 64M")
+        assertThat(expect(4, "a", "target create demo big --volume tank --size 560M")
                         .text())
                 .contains("not enough space");
         sfo.await("b", "b knows the target", LIMIT, status -> status.toString().contains("luns/vm-1"));
@@ -68,7 +76,7 @@ class DiscardsIT extends AdminScenario {
                 active,
                 "cd " + TANK + "; sync -f .; dd if=/dev/zero of=zeros bs=1M || true; sync -f .; rm zeros; sync -f .");
         for (String appliance : replicas) {
-            assertThat(mebibytes(appliance, image(appliance).toString())).isLessThan(full - 16);
+            assertThat(mebibytes(appliance, image(appliance).toString())).isLessThan(full - 24);
         }
     }
 
