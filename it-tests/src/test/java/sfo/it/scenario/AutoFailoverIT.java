@@ -109,7 +109,7 @@ class AutoFailoverIT {
                 site.needNothingLost(client);
             }
             // The setting needs every member, and b restarts its actor system before it rejoins.
-            site.awaitReady("a", "b");
+            site.awaitAllUp();
             site.sfo.awaitDone("a", ServedGroup.LIMIT, ON.split(" "));
             assertThat(site.must("a", "status")).doesNotContain("AUTO-FAILOVER-STOPPED");
         }
