@@ -2,6 +2,7 @@ package sfo.it.vm;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import sfo.agent.lab.Lab;
@@ -19,6 +20,7 @@ final class KernelStory extends VmStory {
     private static final String IQN = IscsiTarget.iqn(Lab.GROUP, "vm");
     private static final String DATA = "/srv/sfo/demo/tank/data";
     private static final List<String> SERVICES = List.of("snap", "sync", "tier");
+    private static final Duration SCRUB_LIMIT = Duration.ofMinutes(6);
     /** By NFS, and as many by SMB. */
     private static final int SHARES = 20;
 
@@ -110,7 +112,7 @@ final class KernelStory extends VmStory {
     void mirroredBy(String holder) throws IOException {
         copiesOn(holder);
         if (holder.equals("b")) {
-            sfo.awaitDone(holder, LIMIT, "auto", "run", Lab.GROUP, "scrub"); // once: it takes long here
+            scrub(holder);
         }
         for (String service : SERVICES) {
             sfo.awaitDone(holder, LIMIT, "auto", "run", Lab.GROUP, service);
@@ -126,6 +128,15 @@ final class KernelStory extends VmStory {
                     last);
         }
         done("auto-services run (" + last.length() + ")");
+    }
+
+    /** A scrub can outlast an ordinary command's limit, and repeating the command would start it again. */
+    private void scrub(String appliance) throws IOException {
+        Exec.Output output = lab.sfo(appliance, SCRUB_LIMIT, List.of("auto", "run", Lab.GROUP, "scrub"));
+        if (!output.ok()) {
+            throw new IOException("the scrub failed on " + appliance + ": " + output);
+        }
+        done("scrub");
     }
 
     /** On its own disk, which keeps the attributes that Samba gives files. */
