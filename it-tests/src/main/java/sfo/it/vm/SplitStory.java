@@ -39,14 +39,14 @@ final class SplitStory {
         lab.cutPower("a");
         story.done("a wrote alone, and lost its power");
 
-        lossy("failover", "a lost its power", "the primary on a has been standalone since");
+        lossy("failover", "a lost its power", "MIRROR-BEHIND");
         expect("b", SERVED, "together");
         write("b", "survivor");
         story.done("failover, with loss");
 
         lab.cable("b", true);
         lab.powerOn("a");
-        lossy("undo", "a is back", "that this appliance never received");
+        lossy("undo", "a is back", "MIRROR-DIVERGED");
         expect("a", SERVED, "together", "survivor");
         expect("a", kept("a"), "together", "alone");
         story.done("undo, and what a had alone is kept");
@@ -54,7 +54,7 @@ final class SplitStory {
     }
 
     /** It is refused, because something would be lost, and goes ahead on the operator's word. */
-    private void lossy(String operation, String reason, String why) throws IOException {
+    private void lossy(String operation, String reason, String code) throws IOException {
         List<String> command = List.of(operation, Lab.GROUP, "--reason", reason);
         long deadline = System.nanoTime() + VmStory.LIMIT.toNanos();
         String said;
@@ -65,7 +65,7 @@ final class SplitStory {
                 throw new IOException("expected a refusal that names --accept-loss, and sfo said:\n" + said);
             }
         } while (!said.contains("--accept-loss"));
-        Hands.expect(said.replaceAll("\\s+", " "), why);
+        Hands.expect(said, code);
         sfo.awaitDone("b", VmStory.LIMIT, operation, Lab.GROUP, "--accept-loss", "--reason", reason);
     }
 
