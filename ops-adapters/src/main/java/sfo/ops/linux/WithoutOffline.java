@@ -89,11 +89,9 @@ record WithoutOffline<R extends Resource>(Adapter<R> inner, OfflineResources off
     private R without(R resource, Set<String> names) {
         Resource rest = resource;
         if (resource instanceof Resource.SmbServer r) {
-            rest = new Resource.SmbServer(
-                    r.group(), sharesWithout(r.shares(), names), r.mounts(), r.state(), r.domain());
+            rest = r.withShares(sharesWithout(r.shares(), names));
         } else if (resource instanceof Resource.NfsServer r) {
-            rest = new Resource.NfsServer(
-                    r.group(), sharesWithout(r.shares(), names), r.mounts(), r.state(), r.kernel());
+            rest = r.withShares(sharesWithout(r.shares(), names));
         } else if (resource instanceof Resource.AnsweringShares r) {
             rest = new Resource.AnsweringShares(r.group(), sharesWithout(r.shares(), names), r.address());
         } else if (resource instanceof Resource.IscsiServer r) {

@@ -35,7 +35,9 @@ public enum Feature {
     /** The agent stores a schedule of drills. */
     DRILLS,
     /** The agent stores and starts a group's systemd units. */
-    UNITS;
+    UNITS,
+    /** The agent stores and applies {@link ServerSettings}. */
+    SERVER_SETTINGS;
 
     /** The names of all features of this build. */
     public static List<String> supported() {

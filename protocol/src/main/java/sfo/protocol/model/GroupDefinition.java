@@ -31,6 +31,7 @@ import java.util.stream.Collectors;
  * @param retiredExportId the highest ID of an NFS export that was removed; 0 if there is none
  * @param replicas the active appliance and its standby, in a group that has or had spares, and empty in any other; see {@link #replicaHolders}
  * @param units the user's own systemd units, in the order in which they start
+ * @param servers empty for the defaults; see {@link #serverSettings}
  */
 public record GroupDefinition(
         String name,
@@ -76,13 +77,66 @@ public record GroupDefinition(
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<DrillSchedule> drills,
 
         @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
-        List<String> units) {
+        List<String> units,
+
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ServerSettings> servers) {
     /** More changes than anybody makes under one claim. */
     private static final long CHANGES = 1_000_000;
 
     public GroupDefinition {
         autoFailover = Objects.requireNonNullElse(autoFailover, Optional.empty());
         drills = Objects.requireNonNullElse(drills, Optional.empty());
+        servers = Objects.requireNonNullElse(servers, Optional.empty());
+    }
+
+    /** With the fields of version 0.1.0. */
+    public GroupDefinition(
+            String name,
+            long version,
+            String home,
+            List<String> members,
+            List<FailoverInterface> interfaces,
+            List<Volume> volumes,
+            List<Share> shares,
+            Optional<Lease> lease,
+            List<String> witnesses,
+            Optional<Terms> former,
+            List<IscsiTarget> targets,
+            List<AutoService> services,
+            List<String> patterns,
+            List<KernelServer> byKernel,
+            Optional<Domain> domain,
+            List<String> maintenance,
+            List<GroupUser> users,
+            int retiredExportId,
+            List<String> replicas,
+            Optional<AutoFailover> autoFailover,
+            Optional<DrillSchedule> drills,
+            List<String> units) {
+        this(
+                name,
+                version,
+                home,
+                members,
+                interfaces,
+                volumes,
+                shares,
+                lease,
+                witnesses,
+                former,
+                targets,
+                services,
+                patterns,
+                byKernel,
+                domain,
+                maintenance,
+                users,
+                retiredExportId,
+                replicas,
+                autoFailover,
+                drills,
+                units,
+                Optional.empty());
     }
 
     /** With the fields of the first release. */
@@ -411,7 +465,8 @@ public record GroupDefinition(
                 replicas,
                 autoFailover,
                 drills,
-                units);
+                units,
+                servers);
     }
 
     /** The next version, in which {@code member} is in maintenance or is not. */
@@ -443,6 +498,15 @@ public record GroupDefinition(
         return next(draft -> draft.units = changed);
     }
 
+    public ServerSettings serverSettings() {
+        return servers.orElse(ServerSettings.DEFAULT);
+    }
+
+    /** The defaults are not stored, so a member of an earlier release can keep the definition. */
+    public GroupDefinition withServerSettings(ServerSettings changed) {
+        return next(draft -> draft.servers = Optional.of(changed).filter(it -> !it.equals(ServerSettings.DEFAULT)));
+    }
+
     /** The fields that {@link #next} can change. */
     private final class Draft {
         List<Share> shares = shares();
@@ -453,6 +517,7 @@ public record GroupDefinition(
         Optional<AutoFailover> autoFailover = autoFailover();
         Optional<DrillSchedule> drills = drills();
         List<String> units = units();
+        Optional<ServerSettings> servers = servers();
     }
 
     private GroupDefinition next(Consumer<Draft> change) {
@@ -480,7 +545,8 @@ public record GroupDefinition(
                 draft.replicas,
                 draft.autoFailover,
                 draft.drills,
-                draft.units);
+                draft.units,
+                draft.servers);
     }
 
     public Optional<AutoService> service(String serviceName) {

@@ -15,6 +15,7 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.Domain;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.IscsiTarget;
+import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
@@ -258,14 +259,29 @@ public sealed interface Resource {
      * @param mounts by volume name, where it is mounted
      * @param state folder on a travelling volume for what must travel (user database, SID, machine account)
      * @param domain that it has joined
+     * @param settings empty in a plan of version 0.1.0 or earlier, whose server an upgraded agent must not restart
+     * @param mixed the names of the shares whose files NFS clients reach too
      */
     record SmbServer(
             String group,
             List<Share> shares,
             Map<String, String> mounts,
             String state,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Domain> domain)
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Domain> domain,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ServerSettings> settings,
+
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
+            List<String> mixed)
             implements Resource {
+        public SmbServer(
+                String group, List<Share> shares, Map<String, String> mounts, String state, Optional<Domain> domain) {
+            this(group, shares, mounts, state, domain, Optional.empty(), List.of());
+        }
+
+        public SmbServer withShares(List<Share> changed) {
+            return new SmbServer(group, changed, mounts, state, domain, settings, mixed);
+        }
+
         public SmbServer(String group, List<Share> shares, Map<String, String> mounts, String state) {
             this(group, shares, mounts, state, Optional.empty());
         }
@@ -286,14 +302,28 @@ public sealed interface Resource {
      * The group's own NFS server, likewise; recovery root in {@code state}.
      *
      * @param kernel the kernel's, in the place of a program
+     * @param settings as in {@link SmbServer}
+     * @param mixed the names of the exports whose files SMB clients reach too
      */
     record NfsServer(
             String group,
             List<Share> shares,
             Map<String, String> mounts,
             String state,
-            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean kernel)
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean kernel,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ServerSettings> settings,
+
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
+            List<String> mixed)
             implements Resource {
+        public NfsServer(String group, List<Share> shares, Map<String, String> mounts, String state, boolean kernel) {
+            this(group, shares, mounts, state, kernel, Optional.empty(), List.of());
+        }
+
+        public NfsServer withShares(List<Share> changed) {
+            return new NfsServer(group, changed, mounts, state, kernel, settings, mixed);
+        }
+
         public NfsServer(String group, List<Share> shares, Map<String, String> mounts, String state) {
             this(group, shares, mounts, state, false);
         }

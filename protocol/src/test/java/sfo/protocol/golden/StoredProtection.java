@@ -9,9 +9,11 @@ import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.DrillSchedule;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.ServerSettings;
 import sfo.protocol.peer.GroupMessage;
+import sfo.protocol.plan.Resource;
 
-/** Samples of what spares, automatic failover, drills and units store and send, by the name of their golden file. */
+/** Samples of what spares, automatic failover, drills, units and server settings store and send, by the name of their golden file. */
 final class StoredProtection {
     private StoredProtection() {}
 
@@ -21,9 +23,24 @@ final class StoredProtection {
                 .withAutoFailover(Optional.of(new AutoFailover(Stored.AT, Optional.of(Stored.AT), true)))
                 .withDrills(Optional.of(new DrillSchedule("0 3 * * 0", "Europe/Berlin", Stored.AT)))
                 .withUnits(List.of("postgresql@15-main.service"));
+        ServerSettings settings = new ServerSettings(true, 30);
         return Map.of(
                 "group-event.defined.protected",
                 new GroupEvent.Defined(1, group, Stored.AT),
+                "group-event.defined.server-settings",
+                new GroupEvent.Defined(1, Stored.GROUP.withServerSettings(settings), Stored.AT),
+                "resource.smb-server.settings",
+                new Resource.SmbServer(
+                        "files",
+                        List.of(),
+                        Map.of(),
+                        "/srv/.sfo",
+                        Optional.empty(),
+                        Optional.of(settings),
+                        List.of("docs")),
+                "resource.nfs-server.settings",
+                new Resource.NfsServer(
+                        "files", List.of(), Map.of(), "/srv/.sfo", false, Optional.of(settings), List.of("home")),
                 "group-event.auto-failover-stopped",
                 new GroupEvent.AutoFailoverStopped(2, "fencing failed", Stored.AT, Stored.AT),
                 "group-message.beat.auto-stopped",

@@ -124,6 +124,7 @@ public final class Prerequisites {
         group.autoFailover().ifPresent(on -> used.put(Feature.AUTO_FAILOVER, "automatic failover"));
         group.drills().ifPresent(schedule -> used.put(Feature.DRILLS, "scheduled drills"));
         group.units().forEach(unit -> used.put(Feature.UNITS, "the systemd units of a group"));
+        group.servers().ifPresent(settings -> used.put(Feature.SERVER_SETTINGS, "--durability and --nfs-lease"));
         return used.entrySet().stream()
                 .filter(feature -> !survey.supports(feature.getKey()))
                 .map(Map.Entry::getValue)

@@ -1,0 +1,35 @@
+package sfo.protocol.model;
+
+/**
+ * The settings of a group's SMB and NFS servers.
+ *
+ * @param relaxed whether the servers may acknowledge changes other than writes before they are stored
+ * @param nfsLease how long an NFSv4 client can be silent without losing its locks, in seconds
+ */
+public record ServerSettings(boolean relaxed, int nfsLease) {
+    /** The kernel's NFS server accepts no shorter lease. */
+    public static final int SHORTEST_LEASE = 10;
+
+    /** NFS-Ganesha accepts no longer lease. */
+    public static final int LONGEST_LEASE = 180;
+
+    /**
+     * Linux renews a lease after two thirds of it. The last third must cover a network break of 25 s, and the TCP
+     * retransmission that follows it.
+     */
+    public static final ServerSettings DEFAULT = new ServerSettings(false, 90);
+
+    public ServerSettings {
+        if (nfsLease < SHORTEST_LEASE || nfsLease > LONGEST_LEASE) {
+            throw new Invalid("NFS lease", nfsLease, SHORTEST_LEASE + " to " + LONGEST_LEASE + " seconds");
+        }
+    }
+
+    public ServerSettings withRelaxed(boolean changed) {
+        return new ServerSettings(changed, nfsLease);
+    }
+
+    public ServerSettings withNfsLease(int seconds) {
+        return new ServerSettings(relaxed, seconds);
+    }
+}
