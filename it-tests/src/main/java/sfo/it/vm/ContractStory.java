@@ -16,6 +16,7 @@ final class ContractStory {
             "sfo.ops.volume.drbd.DrbdPrimaryTest",
             "sfo.ops.share.nfs.KernelNfsServerTest",
             "sfo.ops.share.nfs.KernelNfsImportTest",
+            "sfo.ops.share.nfs.KernelNfsLeaseTest",
             "sfo.ops.iscsi.KernelIscsiServerTest");
 
     private static final List<String> OF_ZFS = List.of("sfo.ops.volume.snapshot.ZfsSnapshotsTest");

@@ -92,6 +92,8 @@ class VmStory {
                 "group create %s --member a --member b --home a --nic a=eth0 --nic b=eth0 --address %s/24 --gateway 10.77.0.254 -y",
                 Lab.GROUP, Lab.ADDRESS));
         if (scenario != Scenario.address) {
+            // An idle client notices a failover only when it renews its lease.
+            onA("group set " + Lab.GROUP + " --nfs-lease 10");
             define();
             sfo.await("b", "b has every write", LIMIT, status -> Sfo.replicating(status, "SECONDARY"));
         }

@@ -73,8 +73,10 @@ class RollingUpgradeIT {
             release.powerOn(lab, "a");
             sfo.awaitMirrors("b", "a", LIMIT);
 
+            String servers = serverProcesses("b");
             upgrade(first, client);
             sfo.awaitDone("b", LIMIT, "undo", Lab.GROUP, "--dry-run");
+            assertThat(serverProcesses("b")).as("an upgrade restarts no server").isEqualTo(servers);
             assertThat(releasedClient("b", "undo demo").exit()).isZero();
             sfo.awaitMirrors("a", "b", LIMIT);
             awaitWrite(client);
@@ -98,6 +100,14 @@ class RollingUpgradeIT {
             assertThat(verdict.acknowledged()).isPositive();
             assertThat(verdict.lost()).isEmpty();
         }
+    }
+
+    private String serverProcesses(String appliance) throws HostException {
+        return new Exec()
+                .need(
+                        Call.within(LIMIT),
+                        lab.inside(appliance, List.of("sh", "-ec", "pgrep -ox smbd; pgrep -ox ganesha.nfsd")),
+                        "");
     }
 
     private void upgrade(String appliance, Workload client) throws Exception {

@@ -37,7 +37,7 @@ public final class AnsweringSharesAdapter implements Adapter<AnsweringShares> {
 
     public AnsweringSharesAdapter(Exec exec) {
         this.smb = new SmbProbe();
-        this.nfs = new NfsProbe(exec);
+        this.nfs = new NfsProbe();
     }
 
     @Override

@@ -30,4 +30,4 @@ if [ -n "${2:-}" ]; then
 fi
 DBUS_SYSTEM_BUS_ADDRESS="unix:path=$1/dbus.sock"
 export DBUS_SYSTEM_BUS_ADDRESS
-exec ganesha.nfsd -F -f "$1/ganesha.conf" -p "$1/ganesha.pid" -L "$1/ganesha.log"
+exec /bin/sh "$1/preload.sh" ganesha.nfsd -F -f "$1/ganesha.conf" -p "$1/ganesha.pid" -L "$1/ganesha.log"

@@ -15,6 +15,7 @@ import sfo.ops.ThisRun;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.network.Namespace;
 import sfo.protocol.model.Share;
 
 /** A group host as the network adapters make it (its interface down), and a client on the other end of the wire. */
@@ -62,6 +63,11 @@ public final class GroupHostLab implements AutoCloseable {
         List<String> argv = new ArrayList<>(List.of("nsenter", "--net=/run/netns/" + client));
         argv.addAll(List.of(command));
         return argv;
+    }
+
+    /** The client's network namespace. */
+    public Namespace clientNetwork() {
+        return Namespace.named(client);
     }
 
     public Exec.Output client(String... command) throws HostException {

@@ -18,6 +18,7 @@ import sfo.protocol.model.Mac;
 import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.Nic;
 import sfo.protocol.model.ResourceNames;
+import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.SmbModules;
 import sfo.protocol.model.Target;
@@ -103,8 +104,9 @@ public final class Planner {
             }
         }
         List<String> base = join(mounted, closed);
-        List<String> served = servers(in, base, steps);
-        List<String> ready = join(join(free, served.isEmpty() ? base : served), units(in, base, steps));
+        List<String> units = units(in, base, steps);
+        List<String> served = servers(in, base, units, steps);
+        List<String> ready = join(join(free, served.isEmpty() ? base : served), units);
         List<String> raised = new ArrayList<>();
         for (FailoverInterface slot : in.group().interfaces()) {
             Resource wire = new Resource.RaisedInterface(group, made(in, slot), in.appliance());
@@ -203,7 +205,7 @@ public final class Planner {
     }
 
     /** Adds the servers and what proves them; the ids that an open has to wait for. */
-    private static List<String> servers(Input in, List<String> base, List<Step> steps) {
+    private static List<String> servers(Input in, List<String> base, List<String> units, List<Step> steps) {
         if (in.group().volumes().isEmpty()) {
             return List.of();
         }
@@ -214,18 +216,26 @@ public final class Planner {
         List<Share> smb = SmbModules.withPreviousVersions(in.group(), of(in, Share.Protocol.SMB));
         List<Share> nfs = of(in, Share.Protocol.NFS);
         String address = in.group().interfaces().get(0).addresses().get(0).host();
+        Optional<ServerSettings> settings = Optional.of(in.group().serverSettings());
         // each is asked as soon as it runs: the client that asks takes as long as the other server to start
         if (!smb.isEmpty()) {
-            Resource server =
-                    new Resource.SmbServer(group, smb, mounts, state, in.group().domain());
+            Resource server = new Resource.SmbServer(
+                    group, smb, mounts, state, in.group().domain(), settings, MixedShares.among(smb, nfs));
             String started = add(steps, "servers.smb", Phase.SERVERS, server, base, 30_000);
             Resource asked = new Resource.AnsweringShares(group, smb, address);
             answering.add(add(steps, "verify.smb", Phase.VERIFY, asked, List.of(started), 30_000));
         }
         if (!nfs.isEmpty()) {
             Resource server = new Resource.NfsServer(
-                    group, nfs, mounts, state, in.group().byKernel().contains(KernelServer.NFS));
-            String started = add(steps, "servers.nfs", Phase.SERVERS, server, base, 30_000);
+                    group,
+                    nfs,
+                    mounts,
+                    state,
+                    in.group().byKernel().contains(KernelServer.NFS),
+                    settings,
+                    MixedShares.among(nfs, smb));
+            // The grace period begins with the server, so it must not run out while the address waits for a slow unit.
+            String started = add(steps, "servers.nfs", Phase.SERVERS, server, join(base, units), 30_000);
             Resource asked = new Resource.AnsweringShares(group, nfs, address);
             answering.add(add(steps, "verify.nfs", Phase.VERIFY, asked, List.of(started), 30_000));
         }

@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.readiness.UndoRules;
@@ -27,6 +28,7 @@ import sfo.protocol.model.Lease;
 import sfo.protocol.model.Mac;
 import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.Nic;
+import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
@@ -367,10 +369,19 @@ class PlannerTest {
         GroupDefinition two = Sample.with(GROUP.interfaces(), List.of(volume("pool"), volume("tank")), GROUP.shares());
         Plan plan = plan(two);
         Map<String, String> mounts = Map.of("tank", "/sfo/tank", "pool", "/sfo/pool");
+        Optional<ServerSettings> settings = Optional.of(ServerSettings.DEFAULT);
         assertThat(plan.step("servers.smb").orElseThrow().resource())
-                .isEqualTo(new Resource.SmbServer("files", List.of(smb("docs", 1)), mounts, "/sfo/pool/.sfo"));
+                .isEqualTo(new Resource.SmbServer(
+                        "files",
+                        List.of(smb("docs", 1)),
+                        mounts,
+                        "/sfo/pool/.sfo",
+                        Optional.empty(),
+                        settings,
+                        List.of()));
         assertThat(plan.step("servers.nfs").orElseThrow().resource())
-                .isEqualTo(new Resource.NfsServer("files", List.of(nfs("home", 2)), mounts, "/sfo/pool/.sfo"));
+                .isEqualTo(new Resource.NfsServer(
+                        "files", List.of(nfs("home", 2)), mounts, "/sfo/pool/.sfo", false, settings, List.of()));
         assertThat(plan.step("verify.nfs").orElseThrow().resource())
                 .isEqualTo(new Resource.AnsweringShares("files", List.of(nfs("home", 2)), "10.77.0.100"));
         assertThat(plan.step("verify.smb").orElseThrow().resource())
@@ -391,6 +402,37 @@ class PlannerTest {
     void aVolumeThatIsMountedNowhereIsNoPlan() {
         GroupDefinition odd = Sample.with(GROUP.interfaces(), List.of(volume("odd")), List.of());
         assertThatThrownBy(() -> plan(odd)).hasMessage("no mount point for volume odd");
+    }
+
+    @Test
+    void theNfsServerStartsAfterTheUnitsSoThatItsGracePeriodIsNotSpentWaiting() {
+        Plan plan = plan(GROUP.withUnits(List.of("one.service", "two.service")));
+
+        assertThat(before(plan, plan.step("servers.nfs").orElseThrow()))
+                .contains("servers.unit.one.service", "servers.unit.two.service");
+        assertThat(before(plan, plan.step("servers.smb").orElseThrow())).doesNotContain("servers.unit.one.service");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "'', tank, '', true",
+        "'', tank, data, true",
+        "a/b, tank, a, true",
+        "a, tank, a/b/c, true",
+        "homes/%S, tank, homes/bob, true",
+        "a, tank, ab, false",
+        "a/b, tank, a/c, false",
+        "a, pool, a, false"
+    })
+    void bothServersAreToldOfOverlappingShares(String smbPath, String nfsVolume, String nfsPath, boolean mixed) {
+        Plan plan = plan(GROUP.withShares(List.of(
+                new Share("s", Share.Protocol.SMB, "tank", smbPath, false, false, List.of(), 1, Map.of()),
+                new Share("n", Share.Protocol.NFS, nfsVolume, nfsPath, true, false, List.of(), 2, Map.of()))));
+
+        assertThat(((Resource.SmbServer) plan.step("servers.smb").orElseThrow().resource()).mixed())
+                .isEqualTo(mixed ? List.of("s") : List.of());
+        assertThat(((Resource.NfsServer) plan.step("servers.nfs").orElseThrow().resource()).mixed())
+                .isEqualTo(mixed ? List.of("n") : List.of());
     }
 
     @Test

@@ -18,6 +18,7 @@ import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
 import sfo.ops.server.RunFiles;
 import sfo.ops.server.ShareDirectories;
+import sfo.protocol.model.ServerSettings;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.NfsServer;
 
@@ -44,18 +45,25 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
     /** Missing while it starts, or a change is under way. */
     private static final String READY = "ready";
 
-    /** The kernel takes no shorter lease; see {@link NfsConf#GRACE}. */
-    private static final String SETTINGS = """
-            [exports]
-            rootdir=%s
-            [nfsd]
-            threads=16
-            lease-time=10
-            grace-time=10
-            udp=n
-            [mountd]
-            port=20048
-            """.formatted(KernelExports.ROOT);
+    /** The fact, and the file, with the NFSv4 lease in seconds. Both are absent for {@link #FORMER_LEASE}. */
+    private static final String LEASE = "lease";
+
+    /** The lease of a server that version 0.1.0 planned. */
+    private static final int FORMER_LEASE = 10;
+
+    private static String settings(int lease, int grace) {
+        return """
+                [exports]
+                rootdir=%s
+                [nfsd]
+                threads=16
+                lease-time=%s
+                grace-time=%s
+                udp=n
+                [mountd]
+                port=20048
+                """.formatted(KernelExports.ROOT, lease, grace);
+    }
 
     private final Exec exec;
     private final GroupServers servers;
@@ -116,9 +124,22 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
                 || loaded.isEmpty()
                 || !Files.exists(server.file(READY))
                 || !programs.keySet().containsAll(PROGRAMS)) {
-            return Facts.of("running", "broken", "shares", loaded);
+            return withLease(server, Facts.of("running", "broken", "shares", loaded));
         }
-        return Facts.of("running", "yes", "shares", loaded, "exports", exports(mountd));
+        return withLease(server, Facts.of("running", "yes", "shares", loaded, "exports", exports(mountd)));
+    }
+
+    private static Facts withLease(Server server, Facts facts) throws HostException {
+        String lease = RunFiles.read(server.file(LEASE));
+        return lease.isEmpty() ? facts : facts.with(LEASE, lease);
+    }
+
+    private static int lease(Facts facts) {
+        return facts.get(LEASE).isEmpty() ? FORMER_LEASE : Integer.parseInt(facts.get(LEASE));
+    }
+
+    private static int lease(NfsServer resource) {
+        return resource.settings().map(ServerSettings::nfsLease).orElse(FORMER_LEASE);
     }
 
     /** Each client of an export has a line of its own there. */
@@ -136,6 +157,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         try {
             KernelExports wanted = KernelExports.of(resource, addresses.current(resource));
             return facts.get("running").equals("yes")
+                    && lease(facts) == lease(resource)
                     && facts.get("shares").equals(wanted.text())
                     && facts.get("exports").equals(wanted.names());
         } catch (HostException wrongResource) {
@@ -146,7 +168,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
     @Override
     public void apply(NfsServer resource, Call call) throws HostException {
         ShareDirectories.require(resource.shares(), resource.mounts());
-        make(resource, KernelExports.of(resource, addresses.lookUp(resource, call)), call);
+        make(resource, KernelExports.of(resource, addresses.lookUp(resource, call)), lease(resource), call);
     }
 
     @Override
@@ -154,21 +176,22 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         if (before.isNothing()) {
             stop(resource, call);
         } else {
-            make(resource, KernelExports.parse(before.get("shares")), call);
+            make(resource, KernelExports.parse(before.get("shares")), lease(before), call);
         }
     }
 
     /** The server exports these: changed in place if it can be, started anew otherwise. */
-    private void make(NfsServer resource, KernelExports wanted, Call call) throws HostException {
+    private void make(NfsServer resource, KernelExports wanted, int lease, Call call) throws HostException {
         Server server = server(resource);
         List<Path> seen = new ArrayList<>(List.of(Path.of(resource.state())));
         resource.mounts().values().forEach(mount -> seen.add(Path.of(mount)));
         Facts now = inspect(resource, call);
         boolean inPlace = now.get("running").equals("yes")
+                && lease(now) == lease
                 && servers.hiddenFrom(server, seen).isEmpty();
         if (!inPlace) {
             stop(resource, call);
-            start(resource, server, wanted, seen, call);
+            start(resource, server, wanted, lease, seen, call);
             ServerResolver.install(exec, servers, server, resource.shares(), call);
         } else if (!now.get("shares").equals(wanted.text())
                 || !now.get("exports").equals(wanted.names())) {
@@ -201,14 +224,17 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         return servers.script("kernel-nfs.sh", server).toString();
     }
 
-    private void start(NfsServer resource, Server server, KernelExports wanted, List<Path> seen, Call call)
+    private void start(NfsServer resource, Server server, KernelExports wanted, int lease, List<Path> seen, Call call)
             throws HostException {
         PortMapper.require();
         Path state = Path.of(resource.state(), "nfsdcld");
         RunFiles.folder(state, "rwx------");
         tables(server, new KernelExports(List.of()), wanted);
         servers.script("own-etc.sh", server);
-        RunFiles.write(server.file("nfs.conf"), SETTINGS);
+        RunFiles.write(server.file("nfs.conf"), settings(lease, NfsLease.begin(Path.of(resource.state()), lease)));
+        if (lease != FORMER_LEASE) {
+            RunFiles.write(server.file(LEASE), Integer.toString(lease));
+        }
         List<String> command = List.of("unshare", "--uts", "/bin/sh", script(server), "start");
         List<String> argv = new ArrayList<>(command);
         argv.addAll(List.of(server.folder().toString(), server.group(), state.toString()));

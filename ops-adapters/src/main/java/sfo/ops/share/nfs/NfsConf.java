@@ -90,8 +90,9 @@ public final class NfsConf {
     static Rendered rendered(NfsServer server, Map<String, List<Host>> addresses) throws HostException {
         List<Block> blocks = blocks(server);
         StringBuilder out = new StringBuilder(NfsGlobals.render(server));
+        Set<String> mixed = Set.copyOf(server.mixed());
         for (Block block : blocks) {
-            export(out, server, block, addresses);
+            export(out, server, block, mixed.contains(block.export.share().name()), addresses);
         }
         return new Rendered(out.toString(), exports(blocks));
     }
@@ -175,7 +176,9 @@ public final class NfsConf {
         return blocks;
     }
 
-    private static void export(StringBuilder out, NfsServer server, Block block, Map<String, List<Host>> addresses)
+    /** @param mixed whether Samba changes its files, so that Ganesha must not cache their attributes */
+    private static void export(
+            StringBuilder out, NfsServer server, Block block, boolean mixed, Map<String, List<Host>> addresses)
             throws HostException {
         Share share = block.export.share();
         Path path = ShareDirectories.of(share, server.mounts());
@@ -187,6 +190,7 @@ public final class NfsConf {
                 .append("\";\n");
         out.append("    Pseudo = \"").append(block.pseudo).append("\";\n");
         out.append("    SecType = sys;\n    Transports = TCP;\n");
+        out.append(mixed ? "    Attr_Expiration_Time = 0;\n" : "");
         TreeMap<String, String> options = new TreeMap<>(share.options());
         options.remove(NfsLocks.OPTION); // NfsGlobals renders it.
         options.putIfAbsent("Squash", "Root_Squash");

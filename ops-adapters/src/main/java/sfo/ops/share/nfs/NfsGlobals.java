@@ -1,29 +1,26 @@
 package sfo.ops.share.nfs;
 
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import sfo.ops.api.HostException;
+import sfo.ops.server.Preload;
 import sfo.protocol.plan.Resource.NfsServer;
 
 /** The server-wide blocks of a group's ganesha.conf. */
 final class NfsGlobals {
-    /**
-     * How long a client may be silent before its NFSv4 state can be given to others, in seconds. Clients renew after two
-     * thirds of it, so this is the longest break of the wire that they ride out without losing a lock.
-     */
-    static final int LEASE = 8;
+    /** The lease of a server that version 0.1.0 planned, in seconds. */
+    private static final int FORMER_LEASE = 8;
 
     /**
-     * How long after a start only reclaims are taken, in seconds: the lease, so that a client that is idle finds out at
-     * its next renewal (at most 2/3 of the lease later), and two more to reconnect. Not shorter: an idle client would
-     * come too late and lose its locks to another one. It ends early once all clients that the recovery folder knows have
-     * reclaimed, at once if it knows none.
-     *
-     * <p>It delays opens and creates by NFSv4 clients, and nothing else: reads and writes on NFSv3 handles go on. It ends early
-     * only while NFSv3 locks are off, because their clients never report that they have reclaimed everything. That is why
-     * {@link NfsLocks} is an option.
+     * The grace period when no NFSv4 client is expected, in seconds. NFSv3 clients are notified, so they need no lease to
+     * notice a restart. They never report that they have reclaimed everything, so NFSv3 locks keep it from ending early.
      */
-    static final int GRACE = LEASE + 2;
+    static final int SHORTEST_GRACE = 10;
 
-    /** With NFSv3 locks, the NFSv4 block is in this file, because each start decides whether it needs a grace period. */
+    private static final String LEASE = "# NFSv4 lease: ";
+    private static final Pattern RENDERED_LEASE = Pattern.compile("^" + LEASE + "(\\d+)$", Pattern.MULTILINE);
+
+    /** The NFSv4 block is in this file, because each start decides on its grace period. */
     static final String V4_FILE = "nfsv4.conf";
 
     private static final String LOCKS = "    Enable_NLM = true;\n";
@@ -42,10 +39,18 @@ final class NfsGlobals {
         return config.contains(LOCKS);
     }
 
+    static int lease(String config) {
+        Matcher lease = RENDERED_LEASE.matcher(config);
+        return lease.find() ? Integer.parseInt(lease.group(1)) : FORMER_LEASE;
+    }
+
     static String render(NfsServer server) throws HostException {
         StringBuilder out = new StringBuilder();
         out.append("# Made by simple-failover for group ").append(server.group());
         out.append("; changes are lost. See: sfo share\n");
+        server.settings()
+                .ifPresent(settings -> out.append(LEASE + settings.nfsLease() + "\n")
+                        .append(settings.relaxed() ? "" : Preload.SYNCED));
         out.append("NFS_CORE_PARAM {\n    Protocols = 3, 4;\n    NFS_Port = 2049;\n    MNT_Port = 20048;\n");
         out.append("    mount_path_pseudo = true;\n    fsid_device = false;\n");
         boolean locks = NfsLocks.enabled(server.shares());
@@ -55,16 +60,19 @@ final class NfsGlobals {
         } else {
             out.append("    Enable_NLM = false;\n    Enable_RQUOTA = false;\n    Enable_UDP = Mount;\n}\n");
         }
-        out.append(locks ? "%include \"" + V4_FILE + "\"\n" : v4(server, false));
+        out.append(
+                locks || server.settings().isPresent()
+                        ? "%include \"" + V4_FILE + "\"\n"
+                        : v4(server, false, FORMER_LEASE, SHORTEST_GRACE));
         out.append("LOG {\n    Default_Log_Level = EVENT;\n}\n");
         return out.toString();
     }
 
-    static String v4(NfsServer server, boolean graceless) {
+    static String v4(NfsServer server, boolean graceless, int lease, int grace) {
         StringBuilder out = new StringBuilder("NFSv4 {\n    Minor_Versions = 0, 1, 2;\n");
         out.append("    Graceless = ").append(graceless).append(";\n");
-        out.append("    Lease_Lifetime = ").append(LEASE).append(";\n");
-        out.append("    Grace_Period = ").append(GRACE).append(";\n");
+        out.append("    Lease_Lifetime = ").append(lease).append(";\n");
+        out.append("    Grace_Period = ").append(grace).append(";\n");
         out.append("    Only_Numeric_Owners = true;\n");
         out.append("    Server_Scope = \"").append(server.group()).append("\";\n");
         out.append("    Server_Owner = \"").append(server.group()).append("\";\n");

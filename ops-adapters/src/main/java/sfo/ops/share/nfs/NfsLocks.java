@@ -7,7 +7,7 @@ import sfo.protocol.model.Share;
 
 /**
  * The export option that turns on NFSv3 locks (NLM). A server has one lock manager, so the option on any export applies to the
- * whole group. It is off by default because it lengthens the grace period; see {@link NfsGlobals#GRACE}.
+ * whole group. It is off by default because it lengthens the grace period; see {@link NfsGlobals#SHORTEST_GRACE}.
  */
 public final class NfsLocks {
     public static final String OPTION = "Enable_NLM";

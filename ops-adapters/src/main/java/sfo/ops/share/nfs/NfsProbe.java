@@ -7,11 +7,10 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.exec.Exec;
 import sfo.ops.network.Namespace;
-import sfo.ops.server.GroupServers;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.NfsExport;
 import sfo.protocol.model.Share;
@@ -21,8 +20,8 @@ import sfo.protocol.model.Share;
  * each export and looks up one name in it, which takes no longer in a directory of a million files. All exports share
  * three connections, because one process per export took 3 s for 1,000 exports.
  *
- * <p>The probe uses NFSv3, which leaves no state on the server. An NFSv4-only export is probed with libnfs. That
- * leaves client state, which delays opens if the server next starts within one lease period.
+ * <p>The probe leaves no client record on the server, which would hold up the next server's grace period. It uses NFSv3,
+ * and for an NFSv4-only export an NFSv4.0 lookup, which needs no client ID.
  */
 public final class NfsProbe {
     private static final int PORT_MAPPER = 100000;
@@ -35,6 +34,9 @@ public final class NfsProbe {
     private static final int GETATTR = 1;
     private static final int LOOKUP = 3;
     private static final int FSINFO = 19;
+    private static final int V4_COMPOUND = 1;
+    private static final int V4_LOOKUP = 15;
+    private static final int V4_PUTROOTFH = 24;
 
     private static final int OK = 0;
     private static final int PERM = 1;
@@ -45,12 +47,6 @@ public final class NfsProbe {
     /** A server refuses a client with ACCES. No lookup needs ownership, so PERM means that the server itself is refused. */
     private static final String NOT_PERMITTED = "the server is not permitted to open files (%s); in a container, allow"
             + " CAP_DAC_READ_SEARCH and the system call open_by_handle_at";
-
-    private final Exec exec;
-
-    public NfsProbe(Exec exec) {
-        this.exec = exec;
-    }
 
     /**
      * What each export said; empty if it answers. An export for some clients only is asked by loopback, which always may;
@@ -63,12 +59,7 @@ public final class NfsProbe {
         // With a wildcard, the kernel server looks up the name of each client. Only loopback needs no name server.
         boolean byAddress = !address.contains(":") && !ServerResolver.isNeeded(shares);
         for (NfsExport export : NfsConf.decode(shares)) {
-            // NFSv3 is preferred, because NFSv4 waits for the end of the grace period.
-            if (export.v3Path().isEmpty()) {
-                said.put(
-                        export.share().name(),
-                        askByProcess(group, export.paths().get(0), call));
-            } else if (export.share().clients().isEmpty() && byAddress) {
+            if (export.share().clients().isEmpty() && byAddress) {
                 open.add(export);
             } else {
                 local.add(export);
@@ -90,7 +81,9 @@ public final class NfsProbe {
                 Rpc mount = new Rpc(server, port(mapper, MOUNT), millis(call));
                 Rpc nfs = new Rpc(server, port(mapper, NFS), millis(call))) {
             for (NfsExport export : exports) {
-                said.put(export.share().name(), askOne(mount, nfs, export));
+                said.put(
+                        export.share().name(),
+                        export.v3Path().isPresent() ? askOne(mount, nfs, export) : askByVersion4(nfs, export));
             }
             mount.call(MOUNT, 3, UNMOUNT_ALL, new Rpc.Xdr());
         } catch (IOException e) {
@@ -158,17 +151,21 @@ public final class NfsProbe {
         return (int) Math.max(1, Math.min(2000, call.left().toMillis()));
     }
 
-    private String askByProcess(String group, String path, Call call) throws HostException {
-        String url = "nfs://" + LOOPBACK + path + "/" + NOBODY_HAS_IT + "?version=4";
-        Exec.Output output = exec.run(call, GroupServers.inside(group, List.of("nfs-cat", url)), "");
-        String words = output.err().strip();
-        if (words.contains("NFS4ERR_PERM")) {
+    private static String askByVersion4(Rpc nfs, NfsExport export) throws IOException {
+        List<String> names = Stream.of((export.paths().get(0) + "/" + NOBODY_HAS_IT).split("/"))
+                .filter(name -> !name.isEmpty())
+                .toList();
+        int operations = names.size() + 1;
+        // The tag, the minor version and the operations (RFC 7530).
+        Rpc.Xdr compound = new Rpc.Xdr().text("").number(0).number(operations).number(V4_PUTROOTFH);
+        names.forEach(name -> compound.number(V4_LOOKUP).text(name));
+        ByteBuffer reply = nfs.call(NFS, 4, V4_COMPOUND, compound);
+        int status = reply.getInt();
+        Rpc.opaque(reply);
+        boolean reachedExport = reply.getInt() == operations;
+        if (status == PERM) {
             return NOT_PERMITTED.formatted("NFS4ERR_PERM");
         }
-        boolean mounted = output.ok()
-                || (words.contains("Failed to open file") && words.matches("(?s).*NFS4ERR_(NOENT|GRACE|ACCESS).*"));
-        return mounted
-                ? ""
-                : words.isEmpty() ? "no answer" : words.lines().findFirst().orElse(words);
+        return reachedExport && (status == OK || status == NOENT || status == ACCES) ? "" : "NFSv4 status " + status;
     }
 }

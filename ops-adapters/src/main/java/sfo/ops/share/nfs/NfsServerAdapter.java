@@ -18,6 +18,7 @@ import sfo.ops.exec.Exec;
 import sfo.ops.exec.Tools;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
+import sfo.ops.server.Preload;
 import sfo.ops.server.RunFiles;
 import sfo.ops.server.ShareDirectories;
 import sfo.protocol.plan.Facts;
@@ -226,15 +227,32 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         String script = servers.script("nfs-server.sh", server).toString();
         List<String> argv =
                 new ArrayList<>(List.of("/bin/sh", script, server.folder().toString()));
+        Path state = Path.of(resource.state());
+        int lease = NfsGlobals.lease(config);
+        int grace = Math.max(NfsLease.begin(state, lease), NfsGlobals.SHORTEST_GRACE);
+        boolean graceless = false;
         if (NfsGlobals.enablesLocks(config)) {
-            Path state = Path.of(resource.state());
-            argv.addAll(StatusMonitor.prepare(servers, server, state));
-            boolean reclaims = StatusMonitor.hasClientsToNotify(state) || hasV4Clients(state);
-            RunFiles.write(server.file(NfsGlobals.V4_FILE), NfsGlobals.v4(resource, !reclaims));
+            argv.add(StatusMonitor.prepare(servers, server, state).toString());
+            if (!hasV4Clients(state)) {
+                grace = NfsGlobals.SHORTEST_GRACE;
+                graceless = !StatusMonitor.hasClientsToNotify(state);
+            }
+            argv.add(Integer.toString(grace));
         }
+        RunFiles.write(server.file(NfsGlobals.V4_FILE), NfsGlobals.v4(resource, graceless, lease, grace));
+        boolean synced = config.contains(Preload.SYNCED);
+        Preload.prepare(
+                servers,
+                server,
+                synced ? List.of(Preload.END_GRACE, Preload.SYNC_CHANGES) : List.of(Preload.END_GRACE));
         servers.start(server, argv, seen, call);
-        durable(Path.of(resource.state()), call);
+        if (!synced) {
+            durable(state, call);
+        }
         servers.awaitListening(server, PORT, call);
+        if (synced) {
+            Preload.requireSynced(servers, server, call);
+        }
     }
 
     /** Ganesha keeps one directory per client, below one per cluster node. */

@@ -37,8 +37,8 @@ final class StatusMonitor {
         return Tools.lacks(Map.of(PROGRAM, "nfs-common", "sm-notify", "nfs-common", "rpcinfo", "rpcbind"));
     }
 
-    /** Prepares a start of the server, and returns the arguments with which its script starts the monitor. */
-    static List<String> prepare(GroupServers servers, Server server, Path state) throws HostException {
+    /** Prepares a start of the server, and returns the monitor's directory. */
+    static Path prepare(GroupServers servers, Server server, Path state) throws HostException {
         List<Lack> lacks = lacks();
         if (!lacks.isEmpty()) {
             throw new HostException("NFSv3 locks (" + NfsLocks.OPTION + ") need "
@@ -48,7 +48,7 @@ final class StatusMonitor {
         beginRecovery(directory);
         servers.script("status-monitor.sh", server);
         servers.script("status-callout.sh", server);
-        return List.of(directory.toString(), Integer.toString(NfsGlobals.GRACE));
+        return directory;
     }
 
     /** To be asked after {@link #prepare}. */

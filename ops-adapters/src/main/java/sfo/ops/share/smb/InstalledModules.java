@@ -1,11 +1,13 @@
 package sfo.ops.share.smb;
 
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import sfo.ops.api.Lack;
 
-/** Finds Samba's VFS modules on this host, without starting a process. */
+/** Finds Samba's VFS modules and features on this host, without starting a process. */
 public final class InstalledModules {
     private static final List<String> DIRECTORIES = List.of(
             "/usr/lib/x86_64-linux-gnu/samba/vfs",
@@ -14,7 +16,30 @@ public final class InstalledModules {
             "/usr/lib/samba/vfs",
             "/usr/local/samba/lib/vfs");
 
+    private static final boolean DIRECTORY_LEASES = knowsParameter("smb3 directory leases");
+
     private InstalledModules() {}
+
+    /** Samba 4.22 added them. An earlier version would log the unknown parameter for every client. */
+    static boolean hasDirectoryLeases() {
+        return DIRECTORY_LEASES;
+    }
+
+    /** True if in doubt, because Samba ignores a parameter that it does not know. */
+    private static boolean knowsParameter(String name) {
+        for (String directory : DIRECTORIES) {
+            Path library = Path.of(directory, "../../libsmbconf.so.0").normalize();
+            if (Files.exists(library)) {
+                try {
+                    return Files.readString(library, StandardCharsets.ISO_8859_1)
+                            .contains(name);
+                } catch (IOException unreadable) {
+                    return true;
+                }
+            }
+        }
+        return true;
+    }
 
     /** What is missing for shares that load modules or show Previous Versions. */
     public static List<Lack> lacks() {

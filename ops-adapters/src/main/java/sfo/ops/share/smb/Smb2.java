@@ -139,6 +139,11 @@ final class Smb2 implements AutoCloseable {
     }
 
     private int ask(short command, ByteBuffer body) throws IOException {
+        return exchange(command, body).getInt(8);
+    }
+
+    /** Sends a request, and returns the whole reply. */
+    ByteBuffer exchange(short command, ByteBuffer body) throws IOException {
         byte[] whole = new byte[4 + HEADER + body.capacity()];
         ByteBuffer request = ByteBuffer.wrap(whole).putInt(HEADER + body.capacity());
         request.order(ByteOrder.LITTLE_ENDIAN);
@@ -164,7 +169,7 @@ final class Smb2 implements AutoCloseable {
             message++;
             session = reply.getLong(40);
             tree = command == TREE_CONNECT && status == 0 ? reply.getInt(36) : tree;
-            return status;
+            return reply;
         } catch (IndexOutOfBoundsException | BufferUnderflowException e) {
             throw new IOException("truncated reply", e);
         }

@@ -9,11 +9,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32;
 import sfo.ops.api.HostException;
 import sfo.ops.server.GroupServers.Server;
+import sfo.ops.server.Preload;
 import sfo.ops.server.RunFiles;
 import sfo.ops.server.ShareDirectories;
 import sfo.protocol.model.Invalid;
@@ -31,14 +33,16 @@ public final class SmbConf {
     /** The share that gives each user a share with the user's name. */
     public static final String HOMES = "homes";
 
+    /** Samba has this setting only for the whole server, and applies it to the next open after a reload. */
+    static final String NO_DIRECTORY_LEASES = "    smb3 directory leases = no\n";
+
     private static final Pattern RESERVED = Pattern.compile("(?i)globals?|printers|ipc\\$");
 
     private SmbConf() {}
 
     /**
-     * {@code sync always}: an acknowledged write is on the mirror, also for clients that never ask for a flush; without
-     * it a copied file was empty after a power cut. {@code kernel oplocks} are off since nothing on this host but this
-     * server touches the folders; leases are per file and end with the session, which does not survive a failover.
+     * Writes are flushed also for clients that never ask for it: by {@link Preload#SYNC_CHANGES}, or else by {@code sync
+     * always}. A share that NFS clients reach too grants no leases, because Samba would not break them.
      *
      * @param folder the server's own folder, for what does not outlive it
      */
@@ -64,7 +68,8 @@ public final class SmbConf {
         global.put("disable netbios", "yes");
         global.put("smb ports", "445");
         global.put("map to guest", "Bad User");
-        global.put("sync always", "yes");
+        boolean synced = server.settings().filter(it -> !it.relaxed()).isPresent();
+        global.put("sync always", synced ? "no" : "yes");
         global.put("strict sync", "yes");
         global.put("kernel oplocks", "no");
         global.put("load printers", "no");
@@ -82,7 +87,12 @@ public final class SmbConf {
         global.put("max log size", "4096");
         server.domain().map(DomainMember::settings).ifPresent(global::putAll);
         global.putAll(serverWide(server.shares()));
+        out.append(synced ? Preload.SYNCED : "");
         global.forEach((key, value) -> line(out, key, value));
+        if (!server.mixed().isEmpty() && InstalledModules.hasDirectoryLeases()) {
+            out.append(NO_DIRECTORY_LEASES);
+        }
+        Set<String> mixed = Set.copyOf(server.mixed());
         if (previousVersions) {
             out.append(PreviousVersions.renderGlobal(server.shares()));
         }
@@ -91,6 +101,10 @@ public final class SmbConf {
                 .toList();
         for (Share share : sorted) {
             share(out, share, path(share, server.mounts()));
+            if (mixed.contains(share.name())) {
+                line(out, "oplocks", "no");
+                line(out, "level2 oplocks", "no");
+            }
             if (previousVersions) {
                 out.append(PreviousVersions.render(
                         share, Objects.requireNonNull(server.mounts().get(share.volume()))));

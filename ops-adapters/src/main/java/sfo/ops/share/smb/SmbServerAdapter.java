@@ -16,6 +16,7 @@ import sfo.ops.exec.Exec;
 import sfo.ops.exec.Tools;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
+import sfo.ops.server.Preload;
 import sfo.ops.server.RunFiles;
 import sfo.ops.server.ShareDirectories;
 import sfo.protocol.model.Share;
@@ -187,7 +188,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
 
     /** The settings whose change makes clients reconnect. */
     private static Map<String, String> sections(String config) {
-        Map<String, String> sections = SmbConf.sections(config);
+        Map<String, String> sections = SmbConf.sections(config.replace(SmbConf.NO_DIRECTORY_LEASES, ""));
         sections.replaceAll((name, text) -> PreviousVersions.without(text));
         return sections;
     }
@@ -210,9 +211,16 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         SmbConf.write(server, config);
         List<String> command =
                 new ArrayList<>(DomainMember.isOne(config) ? DomainMember.script(servers, server, "serve") : List.of());
+        boolean synced = config.contains(Preload.SYNCED);
+        if (synced) {
+            command.addAll(Preload.prepare(servers, server, List.of(Preload.SYNC_CHANGES)));
+        }
         command.addAll(List.of("smbd", "--foreground", "--no-process-group", "--configfile=" + server.file(CONF)));
         servers.start(server, command, seen, call);
         servers.awaitListening(server, PORT, call);
+        if (synced) {
+            Preload.requireSynced(servers, server, call);
+        }
         RunFiles.write(server.file(LOADED), config);
     }
 }

@@ -3,9 +3,12 @@ package sfo.ops.share.nfs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import sfo.ops.api.HostException;
@@ -38,8 +41,12 @@ class NfsConfTest {
     }
 
     @Test
-    void graceOutlastsTheLeaseSoThatAnIdleClientCanReclaim() {
-        assertThat(NfsGlobals.GRACE).isGreaterThan(NfsGlobals.LEASE);
+    void theGracePeriodCoversTheLongerOfTheOldAndTheNewLease(@TempDir Path state) throws Exception {
+        assertThat(NfsLease.begin(state, 90)).isEqualTo(90);
+        assertThat(NfsLease.begin(state, 20)).isEqualTo(90);
+        assertThat(NfsLease.begin(state, 20)).isEqualTo(20);
+        Files.writeString(state.resolve("nfs-lease"), "damaged");
+        assertThat(NfsLease.begin(state, 30)).isEqualTo(30);
     }
 
     @ParameterizedTest

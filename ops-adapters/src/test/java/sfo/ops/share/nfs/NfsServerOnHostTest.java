@@ -201,7 +201,7 @@ class NfsServerOnHostTest extends AdapterContract<NfsServer> {
             assertThat(lab.client("nfs-cat", url("one/hello", 4)).err()).contains("NFS4ERR_GRACE");
             assertThat(lab.client("nfs-cat", url("one/hello", 3)).out()).isEqualTo("hello from one");
         }
-        await().atMost(Duration.ofSeconds(NfsGlobals.GRACE + 10L))
+        await().atMost(Duration.ofSeconds(NfsGlobals.SHORTEST_GRACE + 10L))
                 .until(() -> lab.client("nfs-cat", url("one/hello", 4)).ok());
     }
 
@@ -278,7 +278,7 @@ class NfsServerOnHostTest extends AdapterContract<NfsServer> {
         // open_by_handle_at needs this capability.
         (broken ? adapterBehind("setpriv", "--bounding-set=-dac_read_search") : adapter("a")).apply(server, call());
 
-        assertThat(new NfsProbe(lab.exec).ask(lab.group, ADDRESS, server.shares(), call()))
+        assertThat(new NfsProbe().ask(lab.group, ADDRESS, server.shares(), call()))
                 .containsOnlyKeys("open", "private", "newer")
                 .allSatisfy((share, fault) -> assertThat(fault).as(share).matches(broken ? ".*ERR_PERM.*" : ""));
     }
@@ -297,7 +297,7 @@ class NfsServerOnHostTest extends AdapterContract<NfsServer> {
                 1,
                 Map.of("Manage_Gids", "true")));
         adapter("a").apply(server, call());
-        assertThat(new NfsProbe(lab.exec).ask(lab.group, ADDRESS, server.shares(), call()))
+        assertThat(new NfsProbe().ask(lab.group, ADDRESS, server.shares(), call()))
                 .containsEntry("managed", "");
     }
 

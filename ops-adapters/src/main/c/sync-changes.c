@@ -1,0 +1,282 @@
+/*
+ * Makes smbd and ganesha.nfsd flush each change to a file or directory before they acknowledge it (ADR 0010).
+ *
+ * A replaced function calls the C library, then fsync on what the call changed, and fails if either fails. The writes
+ * of NFS-Ganesha (pwritev) are left alone, because NFS has its own protocol for them.
+ */
+#include "interpose.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <linux/fs.h>
+#include <stdarg.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/fsuid.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/uio.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+/*
+ * One SMB request often changes the same file several times. The main thread of smbd sends all replies, so it collects
+ * its changes here and flushes each file once, before it next sends. No other thread uses this list.
+ */
+static struct {
+    int fd;
+    dev_t device;
+    ino_t inode;
+} pending[8];
+static unsigned pending_count;
+
+static bool is_smbd(void) {
+    return strcmp(program_invocation_short_name, "smbd") == 0;
+}
+
+static bool can_defer(void) {
+    return is_smbd() && gettid() == getpid();
+}
+
+static void close_quietly(int fd) {
+    int saved = errno;
+    close(fd);
+    errno = saved;
+}
+
+/* EINVAL means that the descriptor has nothing to flush, as with a pipe. */
+static int flush(int fd) {
+    int saved = errno;
+    if (fsync(fd) != 0 && errno != EINVAL) return -1;
+    errno = saved;
+    return 0;
+}
+
+/* The changes have been reported as successful within smbd, so only a lost connection can withdraw them. */
+static void flush_pending(void) {
+    if (!can_defer()) return;
+    for (unsigned i = 0; i < pending_count; i++) {
+        if (flush(pending[i].fd) != 0) {
+            fprintf(stderr, "simple-failover: disconnecting an SMB client, because fsync failed: %m\n");
+            _exit(1);
+        }
+        close_quietly(pending[i].fd);
+    }
+    pending_count = 0;
+}
+
+/*
+ * Closing a duplicate releases the process's POSIX locks on the file. Samba has such locks only on its databases, so
+ * the functions with which it changes those call flush instead.
+ */
+static int flush_before_reply(int fd) {
+    struct stat file;
+    if (!can_defer() || fstat(fd, &file) != 0) return flush(fd);
+    for (unsigned i = 0; i < pending_count; i++) {
+        if (pending[i].device == file.st_dev && pending[i].inode == file.st_ino) return 0;
+    }
+    int copy = pending_count < sizeof pending / sizeof *pending ? fcntl(fd, F_DUPFD_CLOEXEC, 0) : -1;
+    if (copy < 0) return flush(fd);
+    pending[pending_count].fd = copy;
+    pending[pending_count].device = file.st_dev;
+    pending[pending_count++].inode = file.st_ino;
+    return 0;
+}
+
+/* The thread acts as the client's user, who may change what it cannot read. The descriptor is used only to flush. */
+static int open_as_root(int directory, const char *path, int flags) {
+    int fd = REAL(openat)(directory, path, flags | O_CLOEXEC);
+    if (fd < 0 && errno == EACCES) {
+        uid_t user = setfsuid(0);
+        fd = REAL(openat)(directory, path, flags | O_CLOEXEC);
+        setfsuid(user);
+    }
+    return fd;
+}
+
+/*
+ * What to flush after a call that takes a path. It is opened before the call, because zfs-fuse flushes only the changes
+ * that were made while a file was open. If it cannot be opened, the call usually fails too.
+ */
+struct target {
+    int fd;
+    bool whole_file_system;
+};
+
+static struct target parent_of(int directory, const char *path) {
+    char parent[PATH_MAX];
+    size_t end = strlen(path);
+    while (end > 1 && path[end - 1] == '/') end--;
+    while (end > 0 && path[end - 1] != '/') end--;
+    snprintf(parent, sizeof parent, "%.*s.", (int) end, path);
+    return (struct target){open_as_root(directory, parent, O_RDONLY | O_DIRECTORY), false};
+}
+
+/* For a file that cannot be opened, such as a symbolic link. The kernel knows no path for some NFS file handles. */
+static struct target file_system_of(const char *link, dev_t device) {
+    char path[PATH_MAX] = {0};
+    struct stat parent;
+    int fd = readlink(link, path, sizeof path - 1) > 0 ? parent_of(AT_FDCWD, path).fd : -1;
+    if (fd >= 0 && (fstat(fd, &parent) != 0 || parent.st_dev != device)) {
+        close(fd);
+        fd = -1;
+    }
+    return (struct target){fd, true};
+}
+
+/* The arguments are those of fchownat. */
+static struct target file_at(int directory, const char *path, int flags) {
+    struct target found = {-1, false};
+    int follow = flags & AT_SYMLINK_NOFOLLOW ? O_NOFOLLOW : 0;
+    int handle = *path ? open_as_root(directory, path, O_PATH | follow) : fcntl(directory, F_DUPFD_CLOEXEC, 0);
+    struct stat file;
+    if (handle >= 0 && fstat(handle, &file) == 0) {
+        char link[32];
+        snprintf(link, sizeof link, "/proc/self/fd/%d", handle);
+        if (S_ISREG(file.st_mode) || S_ISDIR(file.st_mode)) {
+            found.fd = open_as_root(AT_FDCWD, link, O_RDONLY | O_NONBLOCK);
+        }
+        if (found.fd < 0) found = file_system_of(link, file.st_dev);
+    }
+    if (handle >= 0) close(handle);
+    return found;
+}
+
+/* Flushes the target of a call that succeeded, and closes it. Returns the call's result, or -1. */
+static int finish(int result, struct target target) {
+    if (target.fd < 0) {
+        if (result >= 0) sync();
+        return result;
+    }
+    if (result >= 0 && (target.whole_file_system ? syncfs(target.fd) : flush_before_reply(target.fd)) != 0) result = -1;
+    close_quietly(target.fd);
+    return result;
+}
+
+/* On ext4, XFS, btrfs and ZFS, flushing a new file also stores its name. */
+static int opened(int fd, int flags) {
+    if (fd < 0 || !(flags & (O_CREAT | O_TRUNC)) || flags & O_PATH || flush_before_reply(fd) == 0) return fd;
+    close_quietly(fd);
+    return -1;
+}
+
+/* Defines a function that fails if the real one fails, or if "then" is not zero. */
+#define REPLACE(type, name, parameters, arguments, then) \
+    type name parameters {                               \
+        type result = REAL(name) arguments;              \
+        return result < 0 || (then) ? -1 : result;       \
+    }
+
+/* Defines a function that flushes a target after the real one. */
+#define REPLACE_ON(changed, name, parameters, arguments) \
+    int name parameters {                                \
+        struct target target = changed;                  \
+        return finish(REAL(name) arguments, target);     \
+    }
+
+/* Defines a function that flushes the directories of "from" and "to" after the real one. */
+#define REPLACE_RENAME(from_at, to_at, name, parameters, arguments)       \
+    int name parameters {                                                 \
+        struct target source = parent_of(from_at, from);                  \
+        struct target destination = parent_of(to_at, to);                 \
+        return finish(finish(REAL(name) arguments, destination), source); \
+    }
+
+/* On amd64, the large-file variant of a function is the same function. */
+#define ALSO(name, as) __typeof__(name) as __attribute__((alias(#name), copy(name)));
+
+/* NFS-Ganesha loads its file system module with RTLD_DEEPBIND, which would bypass this library. */
+void *dlopen(const char *file, int flags) {
+    return REAL(dlopen)(file, flags & ~RTLD_DEEPBIND);
+}
+
+/* Creation and truncation by open. The servers use the plain open only for their own files. */
+int openat(int directory, const char *path, int flags, ...) {
+    va_list rest;
+    va_start(rest, flags);
+    mode_t mode = flags & O_CREAT || (flags & O_TMPFILE) == O_TMPFILE ? va_arg(rest, mode_t) : 0;
+    va_end(rest);
+    return opened(REAL(openat)(directory, path, flags, mode), flags);
+}
+ALSO(openat, openat64)
+
+/* Called instead of openat by programs that were built with _FORTIFY_SOURCE. */
+int __openat_2(int directory, const char *path, int flags) {
+    return openat(directory, path, flags, 0);
+}
+ALSO(__openat_2, __openat64_2)
+
+int open_by_handle_at(int mount, struct file_handle *handle, int flags) {
+    return opened(REAL(open_by_handle_at)(mount, handle, flags), flags);
+}
+
+/* Names. */
+REPLACE_ON(parent_of(at, path), mkdirat, (int at, const char *path, mode_t mode), (at, path, mode))
+REPLACE_ON(parent_of(AT_FDCWD, path), mkdir, (const char *path, mode_t mode), (path, mode))
+REPLACE_ON(parent_of(at, path), mknodat, (int at, const char *path, mode_t mode, dev_t kind), (at, path, mode, kind))
+REPLACE_ON(parent_of(at, path), symlinkat, (const char *text, int at, const char *path), (text, at, path))
+REPLACE_ON(parent_of(at, path), linkat, (int from_at, const char *from, int at, const char *path, int flags),
+           (from_at, from, at, path, flags))
+REPLACE_ON(parent_of(at, path), unlinkat, (int at, const char *path, int flags), (at, path, flags))
+REPLACE_ON(parent_of(AT_FDCWD, path), rmdir, (const char *path), (path))
+REPLACE_RENAME(AT_FDCWD, AT_FDCWD, rename, (const char *from, const char *to), (from, to))
+REPLACE_RENAME(at, to_at, renameat, (int at, const char *from, int to_at, const char *to), (at, from, to_at, to))
+REPLACE_RENAME(at, to_at, renameat2, (int at, const char *from, int to_at, const char *to, unsigned flags),
+               (at, from, to_at, to, flags))
+
+/* Attributes by path. ACLs and some streams are extended attributes. */
+REPLACE_ON(file_at(AT_FDCWD, path, 0), chmod, (const char *path, mode_t mode), (path, mode))
+REPLACE_ON(file_at(at, path, flags), fchmodat, (int at, const char *path, mode_t mode, int flags),
+           (at, path, mode, flags))
+REPLACE_ON(file_at(AT_FDCWD, path, 0), chown, (const char *path, uid_t user, gid_t group), (path, user, group))
+REPLACE_ON(file_at(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW), lchown, (const char *path, uid_t user, gid_t group),
+           (path, user, group))
+REPLACE_ON(file_at(at, path, flags), fchownat, (int at, const char *path, uid_t user, gid_t group, int flags),
+           (at, path, user, group, flags))
+REPLACE_ON(file_at(at, path, flags), utimensat, (int at, const char *path, const struct timespec times[2], int flags),
+           (at, path, times, flags))
+REPLACE_ON(file_at(AT_FDCWD, path, 0), setxattr,
+           (const char *path, const char *name, const void *value, size_t size, int flags),
+           (path, name, value, size, flags))
+REPLACE_ON(file_at(AT_FDCWD, path, 0), removexattr, (const char *path, const char *name), (path, name))
+
+/* Attributes by descriptor. */
+REPLACE(int, fchmod, (int fd, mode_t mode), (fd, mode), flush_before_reply(fd))
+REPLACE(int, fchown, (int fd, uid_t user, gid_t group), (fd, user, group), flush_before_reply(fd))
+REPLACE(int, futimens, (int fd, const struct timespec times[2]), (fd, times), flush(fd))
+REPLACE(int, fsetxattr, (int fd, const char *name, const void *value, size_t size, int flags),
+        (fd, name, value, size, flags), flush_before_reply(fd))
+REPLACE(int, fremovexattr, (int fd, const char *name), (fd, name), flush_before_reply(fd))
+
+/* Contents. */
+REPLACE(int, ftruncate, (int fd, off_t size), (fd, size), flush(fd))
+ALSO(ftruncate, ftruncate64)
+REPLACE(int, fallocate, (int fd, int mode, off_t offset, off_t size), (fd, mode, offset, size), flush(fd))
+ALSO(fallocate, fallocate64)
+REPLACE(ssize_t, pwrite, (int fd, const void *data, size_t size, off_t offset), (fd, data, size, offset), flush(fd))
+ALSO(pwrite, pwrite64)
+REPLACE(ssize_t, write, (int fd, const void *data, size_t size), (fd, data, size), is_smbd() && flush(fd))
+REPLACE(ssize_t, copy_file_range, (int from, off_t *from_offset, int to, off_t *offset, size_t size, unsigned flags),
+        (from, from_offset, to, offset, size, flags), flush_before_reply(to))
+
+int ioctl(int fd, unsigned long request, ...) {
+    va_list rest;
+    va_start(rest, request);
+    int result = REAL(ioctl)(fd, request, va_arg(rest, void *));
+    va_end(rest);
+    return result < 0 || ((request == FICLONE || request == FICLONERANGE) && flush_before_reply(fd)) ? -1 : result;
+}
+
+/* The two functions with which smbd replies. */
+ssize_t sendmsg(int socket, const struct msghdr *message, int flags) {
+    flush_pending();
+    return REAL(sendmsg)(socket, message, flags);
+}
+
+ssize_t writev(int fd, const struct iovec *parts, int count) {
+    flush_pending();
+    return REAL(writev)(fd, parts, count);
+}

@@ -1,0 +1,77 @@
+package sfo.ops.server;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.server.GroupServers.Server;
+
+/** The libraries that are preloaded into a group's servers (ADR 0010). Their sources are in {@code src/main/c}. */
+public enum Preload {
+    SYNC_CHANGES("sync-changes.so"),
+    BATCH_WRITE_SAME("batch-write-same.so"),
+    END_GRACE("end-grace.so");
+
+    /** A comment line for the configuration of a server that runs with {@link #SYNC_CHANGES}. */
+    public static final String SYNCED = "# Every change is flushed by sync-changes.so.\n";
+
+    private final String file;
+
+    Preload(String file) {
+        this.file = file;
+    }
+
+    /** Unpacks the libraries for a server that is stopped, and returns the words to put before its command. */
+    public static List<String> prepare(GroupServers servers, Server server, List<Preload> libraries)
+            throws HostException {
+        Path script = servers.script("preload.sh", server);
+        for (Preload library : libraries) {
+            Path copy = server.file(library.file);
+            try (InputStream in = Preload.class.getResourceAsStream(library.file)) {
+                if (in == null) {
+                    throw new HostException(
+                            "the bundled library " + library.file + " is missing; reinstall the agent package");
+                }
+                Files.write(copy, in.readAllBytes());
+            } catch (IOException e) {
+                throw new HostException("cannot write " + copy + ": " + e.getMessage(), e);
+            }
+        }
+        return List.of("/bin/sh", script.toString());
+    }
+
+    /**
+     * Stops a server that has just started without {@link #SYNC_CHANGES}. The dynamic linker only warns about a library that
+     * it cannot load, and ignores it when a security module confines the server.
+     */
+    public static void requireSynced(GroupServers servers, Server server, Call call) throws HostException {
+        if (!SYNC_CHANGES.isLoadedIn(servers, server)) {
+            String log = ServerLogs.quote(server.folder());
+            servers.stop(server, Duration.ZERO, call);
+            throw new HostException("the " + server.kind() + " server of " + server.group() + " did not load /run/"
+                    + SYNC_CHANGES.file
+                    + ", so it would acknowledge changes before they are stored; allow that library in"
+                    + " the server's AppArmor or SELinux policy; " + log);
+        }
+    }
+
+    /** Whether a process of the server has this library. */
+    public boolean isLoadedIn(GroupServers servers, Server server) throws HostException {
+        for (ProcessHandle process : servers.processes(server)) {
+            try {
+                if (RunFiles.read(Path.of("/proc/" + process.pid() + "/maps")).contains("/" + file)) {
+                    return true;
+                }
+            } catch (HostException e) {
+                if (process.isAlive()) {
+                    throw e;
+                }
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,14 @@
+#!/bin/sh
+# preload.sh COMMAND [ARGUMENT...]
+# Runs the command with the libraries that are in this script's directory. Runs in the server's view.
+# The libraries are copied to the server's own /run, because the host's is often mounted noexec.
+set -e
+LD_PRELOAD=
+for library in "${0%/*}"/*.so; do
+    if [ -e "$library" ]; then
+        cp "$library" /run
+        LD_PRELOAD="$LD_PRELOAD /run/${library##*/}"
+    fi
+done
+export LD_PRELOAD
+exec "$@"

@@ -1,0 +1,168 @@
+package sfo.ops.share.smb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static sfo.ops.share.GroupHostLab.ADDRESS;
+import static sfo.ops.share.GroupHostLab.call;
+
+import java.net.InetAddress;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import sfo.ops.server.GroupServers;
+import sfo.ops.share.GroupHostLab;
+import sfo.ops.share.nfs.NfsServerAdapter;
+import sfo.protocol.model.ServerSettings;
+import sfo.protocol.model.Share;
+import sfo.protocol.plan.Resource.NfsServer;
+import sfo.protocol.plan.Resource.SmbServer;
+import sfo.testing.HostTest;
+
+/** No client caches what the other protocol can change. */
+@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@ResourceLock("group hosts")
+@HostTest
+class MixedSharesOnHostTest {
+    private static final Optional<ServerSettings> SETTINGS = Optional.of(ServerSettings.DEFAULT);
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    Path dir;
+
+    @SuppressWarnings("NullAway.Init")
+    private GroupHostLab lab;
+
+    private int leases;
+
+    @BeforeEach
+    void lab() throws Exception {
+        GroupHostLab.assumeHost("smbd", "smbclient", "ganesha.nfsd", "nfs-cat");
+        lab = new GroupHostLab("mixed");
+        GroupHostLab.forEveryone(dir);
+        for (String share : List.of("both", "alone")) {
+            Path directory = Files.createDirectories(dir.resolve("vol/" + share + "/directory"))
+                    .resolveSibling("");
+            GroupHostLab.forEveryone(directory);
+            GroupHostLab.forEveryone(Files.writeString(directory.resolve("file"), "old"));
+        }
+        lab.open();
+    }
+
+    @AfterEach
+    void close() throws Exception {
+        if (lab != null) {
+            lab.close();
+        }
+    }
+
+    private GroupServers servers() {
+        return new GroupServers(lab.exec, dir.resolve("run"));
+    }
+
+    private void serveSmb(String... mixed) throws Exception {
+        // The option must not bring leases back.
+        Share both = new Share(
+                "both", Share.Protocol.SMB, "tank", "both", false, true, List.of(), 1, Map.of("oplocks", "yes"));
+        List<Share> shares = List.of(both, GroupHostLab.share("alone", Share.Protocol.SMB, 2, "alone"));
+        new SmbServerAdapter(lab.exec, servers())
+                .apply(
+                        new SmbServer(
+                                lab.group,
+                                shares,
+                                mounts(),
+                                dir.resolve("state").toString(),
+                                Optional.empty(),
+                                SETTINGS,
+                                List.of(mixed)),
+                        call(30));
+    }
+
+    private Map<String, String> mounts() {
+        return GroupHostLab.mounts(dir.resolve("vol"));
+    }
+
+    @Test
+    void aShareGrantsNoLeaseOnceAnExportOverlapsIt() throws Exception {
+        serveSmb();
+        assertThat(isLeased("both", "file")).isTrue();
+        assertThat(isLeased("both", "directory")).isEqualTo(InstalledModules.hasDirectoryLeases());
+        try (Smb2 bystander = connect("alone")) {
+            serveSmb("both");
+
+            assertThat(isLeased("both", "file")).isFalse();
+            assertThat(isLeased("both", "directory")).isFalse();
+            assertThat(isLeased("alone", "file")).isTrue();
+            assertThat(bystander.lookUp("file")).isZero();
+        }
+    }
+
+    @Test
+    void nfsClientsSeeWhatSmbClientsChanged() throws Exception {
+        serveSmb("both");
+        List<Share> exports = List.of(GroupHostLab.share("n", Share.Protocol.NFS, 3, "both"));
+        new NfsServerAdapter(lab.exec, servers())
+                .apply(
+                        new NfsServer(
+                                lab.group,
+                                exports,
+                                mounts(),
+                                dir.resolve("state").toString(),
+                                false,
+                                SETTINGS,
+                                List.of("n")),
+                        call(30));
+        String export = "nfs://" + ADDRESS + "/n";
+        assertThat(lab.client("nfs-cat", export + "/file").out()).isEqualTo("old");
+        assertThat(lab.client("nfs-ls", export).out()).doesNotContain("added");
+
+        Path local = Files.writeString(dir.resolve("local"), "overwritten");
+        lab.smb("both", "%", "put " + local + " file");
+        assertThat(lab.client("nfs-cat", export + "/file").out()).isEqualTo("overwritten");
+
+        Files.writeString(local, "replaced by a rename");
+        lab.smb("both", "%", "put " + local + " added; put " + local + " draft; rename draft file -f");
+        assertThat(lab.client("nfs-cat", export + "/file").out()).isEqualTo("replaced by a rename");
+        assertThat(lab.client("nfs-ls", export).out()).contains("added");
+    }
+
+    private Smb2 connect(String share) throws Exception {
+        Smb2 client = lab.clientNetwork().call(() -> new Smb2(InetAddress.getByName(ADDRESS), 445, 20_000), call(30));
+        assertThat(client.tree(ADDRESS, share)).isZero();
+        return client;
+    }
+
+    /** Opens the file for reading with a request for a version 2 lease (MS-SMB2 2.2.13.2.10). */
+    private boolean isLeased(String share, String name) throws Exception {
+        byte[] path = name.getBytes(StandardCharsets.UTF_16LE);
+        int context = 56 + 32;
+        ByteBuffer create = ByteBuffer.allocate(context + 24 + 52).order(ByteOrder.LITTLE_ENDIAN);
+        create.putShort(0, (short) 57).put(3, (byte) 0xff).putInt(4, 2);
+        create.putInt(24, 0x120089).putInt(32, 7).putInt(36, 1);
+        create.putShort(44, (short) (64 + 56)).putShort(46, (short) path.length).put(56, path);
+        create.putInt(48, 64 + context).putInt(52, 24 + 52);
+        create.putShort(context + 4, (short) 16).putShort(context + 6, (short) 4);
+        create.putShort(context + 10, (short) 24).putInt(context + 12, 52);
+        create.put(context + 16, "RqLs".getBytes(StandardCharsets.US_ASCII));
+        // A new key, and read caching.
+        create.putInt(context + 24, ++leases).putInt(context + 40, 1);
+        try (Smb2 client = connect(share)) {
+            ByteBuffer reply = client.exchange((short) 5, create);
+            assertThat(reply.getInt(8)).isZero();
+            int granted = StandardCharsets.ISO_8859_1
+                    .decode(reply.duplicate())
+                    .toString()
+                    .indexOf("RqLs");
+            return granted >= 0 && reply.getInt(granted + 24) != 0;
+        }
+    }
+}
