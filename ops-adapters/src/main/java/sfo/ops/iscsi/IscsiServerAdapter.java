@@ -15,14 +15,15 @@ import sfo.ops.exec.Tools;
 import sfo.ops.iscsi.ServedTarget.Disk;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
+import sfo.ops.server.Preload;
 import sfo.ops.server.ServerLogs;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.IscsiServer;
 
 /**
- * The group's own tgtd. Disks are opened for synchronous writes and say that they have no write cache: what is acknowledged
- * is on the volume, on both sides of its mirror, whether the initiator flushes or not. Targets change on the running server;
+ * The group's own tgtd. LUNs are opened for synchronous writes, so an acknowledged write is on both replicas whether
+ * the initiator flushes or not, although tgtd reports a write cache. Targets change on the running server;
  * initiators of others notice nothing. Nothing is kept beside the server: what it serves is what it says.
  * Facts: {@code running} (yes or broken), {@code targets} as it says itself, with the sizes of their files.
  */
@@ -129,7 +130,10 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
         servers.stop(server, GRACE, call);
         // a socket of its own: another tgtd, of the host or of another group, is not disturbed and can't be met by it
         String socket = "TGT_IPC_SOCKET=" + server.file("control");
-        servers.start(server, List.of("env", socket, "tgtd", "--foreground", "--nr_iothreads", THREADS), seen, call);
+        List<String> command = new ArrayList<>(List.of("env", socket));
+        command.addAll(Preload.prepare(servers, server, List.of(Preload.BATCH_WRITE_SAME)));
+        command.addAll(List.of("tgtd", "--foreground", "--nr_iothreads", THREADS));
+        servers.start(server, command, seen, call);
         servers.awaitListening(server, PORT, call);
         servers.await(server, () -> "accept commands", () -> control.isReady(call), call);
     }

@@ -108,7 +108,7 @@ final class TgtControl {
         }
     }
 
-    /** @param sync a write is on disk before it is acknowledged, and the disk says that it has no write cache */
+    /** @param sync a write is on disk before it is acknowledged */
     void newLun(int target, int lun, String path, boolean sync, Call call) throws HostException {
         String flags = sync ? ",bsoflags=sync" : "";
         ask(

@@ -1,0 +1,83 @@
+/*
+ * Makes WRITE SAME fast and UNMAP durable in tgtd, which has its LUNs open with O_SYNC (ADR 0010).
+ *
+ * For WRITE SAME, a worker thread of tgtd writes one block at a time from the same buffer. This library collects those
+ * writes into large ones. A worker completes each command by taking a mutex, so the last batch is written then.
+ */
+#include "interpose.h"
+
+#include <fcntl.h>
+#include <pthread.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { BATCH_BYTES = 4 << 20, LARGEST_BLOCK = 4096 };
+
+/* The writes of this thread's current command. The batch ends at "end". */
+static __thread struct {
+    int fd;
+    const void *source;
+    off_t end;
+    char *batch;
+    size_t size;
+} run;
+
+static bool write_batch(void) {
+    for (size_t done = 0; done < run.size;) {
+        ssize_t written = REAL(pwrite)(run.fd, run.batch + done, run.size - done, run.end - (off_t) (run.size - done));
+        if (written <= 0) return false;
+        done += (size_t) written;
+    }
+    run.size = 0;
+    return true;
+}
+
+/* tgtd already considers the command successful. If the batch cannot be written, the command must not complete. */
+static void end_run(void) {
+    for (bool first = true; !write_batch(); first = false) {
+        if (first) fprintf(stderr, "simple-failover: WRITE SAME is waiting, because a write failed: %m\n");
+        sleep(1);
+    }
+    free(run.batch);
+    run.batch = NULL;
+    run.source = NULL;
+}
+
+ssize_t pwrite(int fd, const void *data, size_t size, off_t offset) {
+    bool continues = data == run.source && fd == run.fd && offset == run.end && size <= LARGEST_BLOCK;
+    if (continues && (run.batch || (run.batch = malloc(BATCH_BYTES)))) {
+        if (run.size + size > BATCH_BYTES && !write_batch()) {
+            /* This call fails the command, so its earlier blocks may be dropped. */
+            run.size = 0;
+            run.source = NULL;
+            return -1;
+        }
+        memcpy(run.batch + run.size, data, size);
+        run.size += size;
+        run.end += (off_t) size;
+        return (ssize_t) size;
+    }
+    end_run();
+    ssize_t written = REAL(pwrite)(fd, data, size, offset);
+    if (written == (ssize_t) size) {
+        run.fd = fd;
+        run.source = data;
+        run.end = offset + written;
+    }
+    return written;
+}
+__typeof__(pwrite) pwrite64 __attribute__((alias("pwrite"), copy(pwrite)));
+
+int pthread_mutex_lock(pthread_mutex_t *mutex) {
+    if (run.source || run.batch) end_run();
+    return REAL(pthread_mutex_lock)(mutex);
+}
+
+/* Not every file system applies O_SYNC to punching a hole. */
+int fallocate(int fd, int mode, off_t offset, off_t size) {
+    return REAL(fallocate)(fd, mode, offset, size) == 0 ? fsync(fd) : -1;
+}
+__typeof__(fallocate) fallocate64 __attribute__((alias("fallocate"), copy(fallocate)));
