@@ -57,7 +57,7 @@ class ArchitectureTest {
             .that()
             .resideInAPackage("sfo.ops.iscsi")
             .and()
-            // a file is allocated once, when an operator makes the disk; modules are loaded once in a boot
+            // a LUN's files are created once, when an operator makes the disk; modules are loaded once in a boot
             .doNotBelongToAnyOf(sfo.ops.iscsi.AllocatedFiles.class, sfo.ops.iscsi.LioModules.class)
             .should()
             .dependOnClassesThat()

@@ -125,7 +125,9 @@ public final class AllocatedFiles implements LunFiles {
 
     @Override
     public void remove(String group, Lun lun, Call call) throws HostException {
-        delete(mountPoints.apply(group, lun.volume()).resolve(lun.path()));
+        Path mount = mountPoints.apply(group, lun.volume());
+        delete(LioReservations.file(mount, lun));
+        delete(mount.resolve(lun.path()));
     }
 
     private static void delete(Path file) throws HostException {

@@ -43,6 +43,7 @@ final class Iscsi implements AutoCloseable {
     private static final int NOTE = 0x32;
 
     private static final int CHECK_CONDITION = 2;
+    private static final int RESERVATION_CONFLICT = 0x18;
     private static final int UNIT_ATTENTION = 6;
     /** A disk says once to each new session that it was switched on, or that others changed it. */
     private static final int ATTENTIONS = 5;
@@ -64,6 +65,15 @@ final class Iscsi implements AutoCloseable {
     private record Pdu(ByteBuffer header, ByteBuffer data) {
         int kind() {
             return header.get(0) & 0x3f;
+        }
+    }
+
+    /** Another initiator has reserved the LUN. */
+    static final class Reserved extends IOException {
+        private static final long serialVersionUID = 1;
+
+        Reserved() {
+            super("reservation conflict");
         }
     }
 
@@ -201,6 +211,15 @@ final class Iscsi implements AutoCloseable {
         return command(lun, 512, 0x28, 0, 0, 0, 0, 0, 0, 0, 1, 0);
     }
 
+    /** How many initiators have registered for a persistent reservation (PERSISTENT RESERVE IN, READ KEYS). */
+    int registrations(int lun) throws IOException {
+        byte[] keys = command(lun, 1024, 0x5e, 0, 0, 0, 0, 0, 0, 4, 0, 0);
+        if (keys.length < 8) {
+            throw new IOException("truncated list of reservation keys");
+        }
+        return ByteBuffer.wrap(keys).getInt(4) / 8;
+    }
+
     /** @param length of what is expected at most */
     private byte[] command(int lun, int length, int... block) throws IOException {
         for (int i = 0; ; i++) {
@@ -210,6 +229,9 @@ final class Iscsi implements AutoCloseable {
             int outcome = end.header().get(3);
             if (outcome == 0) {
                 return Arrays.copyOf(data.array(), data.position());
+            }
+            if (outcome == RESERVATION_CONFLICT) {
+                throw new Reserved();
             }
             // sense data, after its length: key, and what more there is to say
             ByteBuffer sense = end.data();

@@ -65,12 +65,17 @@ final class IscsiProbe {
     private static String ask(Iscsi session, Lun lun) {
         try {
             String serial = session.serial(lun.number());
-            long bytes = session.bytes(lun.number());
-            session.firstBlock(lun.number());
             if (!serial.equals(lun.serial())) {
                 return "the serial number is " + serial + ", expected " + lun.serial();
             }
-            return bytes >= lun.bytes() ? "" : "the LUN has " + bytes + " bytes, expected " + lun.bytes();
+            long bytes = session.bytes(lun.number());
+            if (bytes < lun.bytes()) {
+                return "the LUN has " + bytes + " bytes, expected " + lun.bytes();
+            }
+            session.firstBlock(lun.number());
+            return "";
+        } catch (Iscsi.Reserved served) {
+            return "";
         } catch (IOException e) {
             return String.valueOf(e.getMessage());
         }

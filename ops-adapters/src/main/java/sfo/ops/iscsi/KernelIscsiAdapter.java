@@ -20,7 +20,7 @@ import sfo.protocol.plan.Resource.IscsiServer;
 
 /**
  * A group's targets in LIO, the kernel's iSCSI server, which listens for them in the group host alone. Disks are written through,
- * and say that they have no write cache. No process is started for them, and none runs. A target whose initiators or user change
+ * and say that they have no write cache. No process runs for them. A target whose initiators or user change
  * is made anew, and they log in again; disks of others come and go while they are used.
  * Facts: {@code running} (yes, or broken if initiators do not reach each target), {@code targets} as the kernel has them.
  */
@@ -103,6 +103,7 @@ public final class KernelIscsiAdapter implements Adapter<IscsiServer> {
     private void make(IscsiServer resource, List<ServedTarget> wanted, Call call) throws HostException {
         if (!wanted.isEmpty()) {
             modules.load(call);
+            new LioReservations(resource).createFiles(modules, call);
         }
         List<Path> mounts = resource.mounts().values().stream().map(Path::of).toList();
         Map<String, String> secrets = new HashMap<>();
@@ -124,13 +125,14 @@ public final class KernelIscsiAdapter implements Adapter<IscsiServer> {
         if (!taken.isEmpty()) {
             throw new HostException(taken.get(0).what() + "; " + taken.get(0).mend());
         }
+        LioReservations reservations = new LioReservations(resource);
         List<ServedTarget> stay = new ArrayList<>();
         for (ServedTarget there : lio.all()) {
             Optional<ServedTarget> same = wanted.stream()
                     .filter(target -> target.withDisksOf(there).equals(there) && !there.isResizedIn(target))
                     .findFirst();
             if (same.isPresent() && lio.isOpen(there, resource.portals())) {
-                lio.change(there, same.get());
+                lio.change(there, same.get(), reservations);
                 stay.add(same.get());
             } else {
                 lio.remove(there.iqn());
@@ -144,7 +146,7 @@ public final class KernelIscsiAdapter implements Adapter<IscsiServer> {
         lio.removeDisks(stay.stream().map(ServedTarget::id).toList());
         for (ServedTarget target : wanted) {
             if (!stay.contains(target)) {
-                lio.make(target, resource.portals(), secrets);
+                lio.make(target, resource.portals(), secrets, reservations);
             }
         }
     }

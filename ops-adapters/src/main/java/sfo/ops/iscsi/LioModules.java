@@ -1,15 +1,18 @@
 package sfo.ops.iscsi;
 
 import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Tools;
 
-/** Gives a kernel its iSCSI server, once in a boot: the only commands that are started for it. */
+/** The commands that the kernel's iSCSI server needs: once in a boot, and once for new LUNs. */
 public final class LioModules {
     private static final String ISCSI = "iscsi_target_mod";
     private static final String FILES = "target_core_file";
@@ -20,9 +23,20 @@ public final class LioModules {
         this.exec = exec;
     }
 
+    /** Gives the files the attribute for synchronous writes; the reason if the file system has none. */
+    Optional<String> makeSynchronous(List<Path> files, Call call) throws HostException {
+        List<String> command = new ArrayList<>(List.of("chattr", "+S"));
+        files.forEach(file -> command.add(file.toString()));
+        Exec.Output output = exec.run(call, command, "");
+        return output.ok() ? Optional.empty() : Optional.of(output.err().strip());
+    }
+
     List<Lack> lacks() {
         return Tools.lacks(
-                Map.of("modprobe", "kmod", "mount", "mount", "fallocate", "util-linux"), false, ISCSI, FILES);
+                Map.of("modprobe", "kmod", "mount", "mount", "fallocate", "util-linux", "chattr", "e2fsprogs"),
+                false,
+                ISCSI,
+                FILES);
     }
 
     void load(Call call) throws HostException {

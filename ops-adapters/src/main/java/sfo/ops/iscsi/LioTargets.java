@@ -72,9 +72,10 @@ final class LioTargets {
             }
         }
         SortedSet<String> access = new TreeSet<>();
-        folders(door.resolve("acls")).forEach(who -> access.add(name(who)));
         if (read(door.resolve("attrib/generate_node_acls")).equals("1")) {
             access.add(EVERYONE);
+        } else {
+            folders(door.resolve("acls")).forEach(who -> access.add(name(who)));
         }
         SortedSet<String> accounts = new TreeSet<>();
         if (read(door.resolve("attrib/authentication")).equals("1")) {
@@ -86,12 +87,16 @@ final class LioTargets {
     private static Disk disk(Path disk) throws HostException {
         Matcher info = INFO.matcher(read(disk.resolve("info")));
         boolean known = info.find();
-        String serial = read(disk.resolve("wwn/vpd_unit_serial"));
         return new Disk(
                 known ? info.group(1) : "",
-                serial.substring(serial.indexOf(':') + 1).strip(),
+                serial(disk),
                 known && info.group(3).equals("O_DSYNC"),
                 known ? Long.parseLong(info.group(2)) : -1);
+    }
+
+    private static String serial(Path disk) throws HostException {
+        String shown = read(disk.resolve("wwn/vpd_unit_serial"));
+        return shown.substring(shown.indexOf(':') + 1).strip();
     }
 
     /** Whether there is no more of it than what {@link #make} makes before it says whose it is. */
@@ -153,7 +158,9 @@ final class LioTargets {
     }
 
     /** One whose name is not {@link #taken}. Opened last, so that nobody meets it without all of its disks. */
-    void make(ServedTarget target, Collection<String> portals, Map<String, String> secrets) throws HostException {
+    void make(
+            ServedTarget target, Collection<String> portals, Map<String, String> secrets, LioReservations reservations)
+            throws HostException {
         Path folder = TARGETS.resolve(target.iqn());
         Path door = folder.resolve("tpgt_1");
         remove(target.iqn());
@@ -161,7 +168,7 @@ final class LioTargets {
         folder(folder);
         folder(door);
         write(door.resolve("param/TargetAlias"), ALIAS + group + " " + target.id());
-        change(new ServedTarget(target.id(), target.iqn()), target);
+        change(new ServedTarget(target.id(), target.iqn()), target, reservations);
         boolean everyone = target.access().contains(EVERYONE);
         write(door.resolve("attrib/generate_node_acls"), everyone ? "1" : "0");
         write(door.resolve("attrib/cache_dynamic_acls"), everyone ? "1" : "0");
@@ -170,7 +177,12 @@ final class LioTargets {
         for (String user : target.accounts()) {
             account(door, user, secrets);
         }
-        for (String who : target.access()) {
+        SortedSet<String> named = new TreeSet<>(target.access());
+        if (everyone) {
+            // A registration takes effect when its initiator has an ACL. Others could otherwise write until it logs in.
+            named.addAll(reservations.initiators(target));
+        }
+        for (String who : named) {
             if (!who.equals(EVERYONE)) {
                 Path acl = folder(door.resolve("acls").resolve(who));
                 for (String user : target.accounts()) {
@@ -197,12 +209,12 @@ final class LioTargets {
     }
 
     /** The disks of one that is there, while initiators use those that stay. */
-    void change(ServedTarget from, ServedTarget to) throws HostException {
+    void change(ServedTarget from, ServedTarget to, LioReservations reservations) throws HostException {
         Path door = TARGETS.resolve(to.iqn()).resolve("tpgt_1");
         for (Map.Entry<Integer, Disk> entry : from.disks().entrySet()) {
             if (!entry.getValue().equals(to.disks().get(entry.getKey()))) {
                 removeLun(door, door.resolve("lun/lun_" + entry.getKey()));
-                delete(disks.resolve(disk(to.id(), entry.getKey())));
+                removeDisk(disks.resolve(disk(to.id(), entry.getKey())));
             }
         }
         for (Map.Entry<Integer, Disk> entry : to.disks().entrySet()) {
@@ -218,6 +230,12 @@ final class LioTargets {
                 write(made.resolve("wwn/product_id"), "MIRRORED");
                 write(made.resolve("enable"), "1");
                 write(made.resolve("attrib/emulate_tpu"), "1");
+                // Otherwise the kernel stores a registration only if the initiator asks for it.
+                write(made.resolve("attrib/force_pr_aptpl"), "1");
+                reservations.link(disk.serial());
+                for (String registration : reservations.registrations(disk.serial())) {
+                    write(made.resolve("pr/res_aptpl_metadata"), registration);
+                }
                 link(folder(door.resolve("lun/lun_" + entry.getKey())), made);
                 for (Path acl : folders(door.resolve("acls"))) {
                     admit(acl, door, entry.getKey());
@@ -276,12 +294,17 @@ final class LioTargets {
         for (Path disk : folders(disks)) {
             String name = name(disk);
             if (!but.contains(Integer.valueOf(name.substring(0, name.indexOf('-'))))) {
-                delete(disk);
+                removeDisk(disk);
             }
         }
         if (folders(disks).isEmpty()) {
             delete(disks);
         }
+    }
+
+    private static void removeDisk(Path disk) throws HostException {
+        LioReservations.unlink(serial(disk));
+        delete(disk);
     }
 
     private static int number(Path lun) {

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.OnOwnKernel;
 import sfo.ops.api.CommandsContract;
@@ -176,6 +177,31 @@ class KernelIscsiServerTest extends CommandsContract<IscsiServer> {
             assertThat(as("esx-1%wrong-secret-12@", vm).ok()).isFalse();
             assertThat(as("esx-1%" + SECRET + "@", vm).out()).contains("SFO");
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 1", "false, 1", "true, 3"})
+    void aReservationFencesOthersOnTheNextServerBeforeItsHolderLogsIn(boolean everyone, int type) throws Exception {
+        IscsiTarget vm = target("vm", 1, 1, everyone ? List.of() : List.of(OTHER, ME), Optional.empty());
+        adapter().apply(server(vm), call());
+        lab.open();
+        Reserver holder = new Reserver(lab, ME, vm.iqn());
+        holder.reserve(type);
+
+        adapter().revert(server(vm), Facts.NOTHING, call());
+        assertThat(LioReservations.isLinked(vm.luns().get(0).serial())).isFalse();
+        adapter().apply(server(vm), call());
+
+        assertThat(io(OTHER, vm, 1, "write 0 512")).doesNotContain("wrote 512/512");
+        assertThat(adapter().holds(server(vm), adapter().inspect(server(vm), call())))
+                .isTrue();
+        new AnsweringTargetsAdapter((group, volume) -> dir.resolve("vol"))
+                .apply(new AnsweringTargets(lab.group, List.of(vm), ADDRESS), call());
+
+        holder.release(type);
+        adapter().revert(server(vm), Facts.NOTHING, call());
+        adapter().apply(server(vm), call());
+        assertThat(io(OTHER, vm, 1, "write 0 512")).contains("wrote 512/512");
     }
 
     @Test

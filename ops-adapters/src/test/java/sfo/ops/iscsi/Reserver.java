@@ -1,0 +1,65 @@
+package sfo.ops.iscsi;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.jna.NativeLibrary;
+import com.sun.jna.Pointer;
+import sfo.ops.api.HostException;
+import sfo.ops.share.GroupHostLab;
+
+/** An initiator that takes a persistent reservation through libiscsi, without asking for it to survive a power loss. */
+final class Reserver {
+    static final int WRITE_EXCLUSIVE = 1;
+    static final int EXCLUSIVE_ACCESS = 3;
+
+    private static final int REGISTER = 0;
+    private static final int RESERVE = 1;
+    private static final int RELEASE = 2;
+    private static final long KEY = 0xabc;
+
+    private final NativeLibrary library = NativeLibrary.getInstance("iscsi");
+    private final GroupHostLab lab;
+    private final String name;
+    private final String target;
+
+    Reserver(GroupHostLab lab, String name, String target) {
+        this.lab = lab;
+        this.name = name;
+        this.target = target;
+    }
+
+    void reserve(int type) throws HostException {
+        Pointer session = logIn();
+        send(session, REGISTER, 0, 0, KEY);
+        send(session, RESERVE, type, KEY, 0);
+        call("iscsi_destroy_context", session);
+    }
+
+    void release(int type) throws HostException {
+        Pointer session = logIn();
+        send(session, RELEASE, type, KEY, 0);
+        call("iscsi_destroy_context", session);
+    }
+
+    /** Always with the same session identifier, which is part of a registration. */
+    private Pointer logIn() throws HostException {
+        Pointer session = library.getFunction("iscsi_create_context").invokePointer(new Object[] {name});
+        call("iscsi_set_isid_random", session, 0x4242, 0);
+        call("iscsi_set_targetname", session, target);
+        call("iscsi_set_session_type", session, 2);
+        int result = lab.clientNetwork()
+                .call(() -> call("iscsi_full_connect_sync", session, GroupHostLab.ADDRESS, 1), GroupHostLab.call(30));
+        assertThat(result).as("login").isZero();
+        return session;
+    }
+
+    private void send(Pointer session, int action, int type, long key, long newKey) {
+        Pointer task = library.getFunction("iscsi_persistent_reserve_out_sync")
+                .invokePointer(new Object[] {session, 1, action, 0, type, new long[] {key, newKey, 0}});
+        assertThat(task.getInt(0)).as("SCSI status of action %d", action).isZero();
+    }
+
+    private int call(String function, Object... arguments) {
+        return library.getFunction(function).invokeInt(arguments);
+    }
+}
