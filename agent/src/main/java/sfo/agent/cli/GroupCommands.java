@@ -171,6 +171,9 @@ final class GroupCommands extends CommandGroup {
         @picocli.CommandLine.Mixin
         ProtectionForm protection = new ProtectionForm();
 
+        @picocli.CommandLine.Mixin
+        ServerForm servers = new ServerForm();
+
         @Option(
                 names = "--lease",
                 paramLabel = "SECONDS|off",
@@ -217,6 +220,7 @@ final class GroupCommands extends CommandGroup {
         Answer run() {
             GroupDefinition group = known(group(name));
             long alone = protection.changes()
+                    + (servers.isGiven() ? 1 : 0)
                     + Stream.of(pattern, kernel, noKernel)
                             .filter(Objects::nonNull)
                             .count();
@@ -232,10 +236,13 @@ final class GroupCommands extends CommandGroup {
             }
             if (alone > 0 && (alone > 1 || mac != null || lease != null || !more.isEmpty() || !fewer.isEmpty())) {
                 throw new Session.Usage(
-                        "--replica, --auto-failover, --drill, --no-pattern, --kernel and --no-kernel cannot be combined with other changes; make one change at a time");
+                        "--replica, --auto-failover, --drill, --durability, --nfs-lease, --no-pattern, --kernel and --no-kernel cannot be combined with other changes; make one change at a time");
             }
             if (protection.changes() > 0) {
                 return protection.submit(this, group);
+            }
+            if (servers.isGiven()) {
+                return servers.submit(this, group);
             }
             String server = kernel == null ? noKernel : kernel;
             if (server != null) {

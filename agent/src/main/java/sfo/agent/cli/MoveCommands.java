@@ -21,6 +21,7 @@ final class MoveCommands {
                 "Move a healthy group to another member without losing a write. Run this on any member.",
                 "Waits until the destination's replicas are up to date, then hands the group over. Clients pause"
                         + " briefly. If the destination cannot start the group, the active appliance serves it again.",
+                "First reports the open SMB files, and the iSCSI reservations that the move would drop.",
                 "The home does not change, so an undo returns the group there."
             },
             footer = {
@@ -49,8 +50,14 @@ final class MoveCommands {
         Answer run() {
             String name = group(group);
             String destination = to == null ? onlyStandby(name) : Names.appliance("--to", to);
-            Answer answer = follow(
-                    "move", name, news -> operations().moves().move(name, destination, dryRun, operator(), news));
+            Answer answer = HandoverWarnings.before(
+                    this,
+                    List.of(name),
+                    dryRun,
+                    () -> follow(
+                            "move",
+                            name,
+                            news -> operations().moves().move(name, destination, dryRun, operator(), news)));
             return answer.body().orElse("") instanceof Views.PlanView
                     ? new Answer(
                             answer.exit(),
@@ -116,10 +123,21 @@ final class MoveCommands {
                 throw new Invalid("maintenance", state, "on or off");
             }
             String name = Names.appliance("appliance", appliance);
-            return follow(
-                    "maintenance change",
-                    "",
-                    news -> operations().moves().maintenance(name, state.equals("on"), dryRun, operator(), news));
+            List<String> leaving = groups().stream()
+                    .filter(view ->
+                            state.equals("on") && view.claim().appliance().equals(name))
+                    .map(view -> view.definition().name())
+                    .toList();
+            return HandoverWarnings.before(
+                    this,
+                    leaving,
+                    dryRun,
+                    () -> follow(
+                            "maintenance change",
+                            "",
+                            news -> operations()
+                                    .moves()
+                                    .maintenance(name, state.equals("on"), dryRun, operator(), news)));
         }
     }
 }

@@ -119,12 +119,16 @@ final class RecoveryCommands {
         @Override
         Answer run() {
             String name = group(group);
-            return follow(
-                    "undo",
-                    name,
-                    news -> operations()
-                            .failovers()
-                            .undo(new Requests.Undo(name, acceptLoss, dryRun), operator(), news));
+            return HandoverWarnings.before(
+                    this,
+                    List.of(name),
+                    dryRun,
+                    () -> follow(
+                            "undo",
+                            name,
+                            news -> operations()
+                                    .failovers()
+                                    .undo(new Requests.Undo(name, acceptLoss, dryRun), operator(), news)));
         }
     }
 

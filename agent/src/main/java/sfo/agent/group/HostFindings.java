@@ -57,6 +57,7 @@ final class HostFindings {
                                 : DrillRules.findings(
                                         group, around.host().drills().flatMap(drills -> drills.last(group.name()))),
                         () -> around.host().probeShares(group, served, call),
+                        () -> served ? around.host().probeServers(group, call) : List.of(),
                         () -> served ? around.host().unusable(group, call) : List.of())
                 .map(probe -> around.runner()
                         .blocking(probe)

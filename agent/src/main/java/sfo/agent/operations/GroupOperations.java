@@ -2,12 +2,14 @@ package sfo.agent.operations;
 
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.MacChoice;
+import sfo.protocol.model.ServerSettings;
 
 /** Creates, changes and destroys groups. */
 public interface GroupOperations {
@@ -32,6 +34,9 @@ public interface GroupOperations {
 
     /** Whether the kernel's server is to serve the group, or a program. */
     CompletionStage<Answer> byKernel(String group, KernelServer server, boolean wanted, Requests.Operator by);
+
+    /** Restarts the servers whose settings change. */
+    CompletionStage<Answer> changeServers(String group, UnaryOperator<ServerSettings> change, Requests.Operator by);
 
     /** What matches it is looked for no more. */
     CompletionStage<Answer> forgetPattern(String group, String pattern, Requests.Operator by);

@@ -1,16 +1,21 @@
 package sfo.agent.operations;
 
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Requests.Operator;
+import sfo.protocol.model.Reason;
 
 /** Planned changes of where groups are served. Any member accepts them. */
 public interface MoveOperations {
     /** Hands the group over to another member. The body of a dry run is the plan that the active appliance would revert. */
     CompletionStage<Answer> move(String group, String to, boolean dryRun, Operator by, Consumer<Progress> progress);
+
+    /** What the group's clients would lose in a move or an undo now. Empty if the active appliance does not answer. */
+    CompletionStage<List<Reason>> costs(String group);
 
     /** Makes the active appliance the group's home. */
     CompletionStage<Answer> adopt(String group, boolean dryRun, Operator by);

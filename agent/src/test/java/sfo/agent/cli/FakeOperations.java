@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import sfo.agent.operations.AlertOperations;
 import sfo.agent.operations.ApplianceOperations;
@@ -60,6 +61,7 @@ import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Nic;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.ServiceRun;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
@@ -396,6 +398,19 @@ public final class FakeOperations
     public CompletionStage<Answer> move(
             String g, String to, boolean dryRun, Requests.Operator by, Consumer<Progress> listener) {
         return act(new Requests.Planned(g, Requests.Planned.Kind.MOVE, to, dryRun), by, listener);
+    }
+
+    /** What every handover would cost. */
+    final List<Reason> costs = new ArrayList<>();
+
+    @Override
+    public CompletionStage<List<Reason>> costs(String g) {
+        return CompletableFuture.completedFuture(costs);
+    }
+
+    @Override
+    public CompletionStage<Answer> changeServers(String g, UnaryOperator<ServerSettings> change, Requests.Operator by) {
+        return act(change.apply(ServerSettings.DEFAULT), by, news -> {});
     }
 
     @Override

@@ -75,6 +75,8 @@ class ReferencePagesTest {
         Set<String> used = matches(REASON_CODE).stream()
                 .map(match -> match.group(1))
                 .collect(Collectors.toCollection(TreeSet::new));
+        matches(Pattern.compile("ReasonCode\\.([A-Z_]+)\\b"))
+                .forEach(match -> used.add(ReasonCode.valueOf(match.group(1)).code()));
         assertThat(Stream.of(ReasonCode.values()).map(ReasonCode::code)).containsExactlyInAnyOrderElementsOf(used);
     }
 

@@ -78,6 +78,11 @@ public interface Host {
         return List.of();
     }
 
+    /** What the clients of a group that is served here would lose in a move or a failover. */
+    default List<Reason> probeServers(GroupDefinition group, Call call) throws HostException {
+        return List.of();
+    }
+
     /** What would keep the group's systemd units from starting on this host. */
     default List<Reason> probeUnits(GroupDefinition group, Call call) throws HostException {
         return group.units().stream()

@@ -39,6 +39,7 @@ import sfo.ops.iscsi.AnsweringTargetsAdapter;
 import sfo.ops.iscsi.IscsiServerAdapter;
 import sfo.ops.iscsi.KernelIscsiAdapter;
 import sfo.ops.iscsi.LioModules;
+import sfo.ops.iscsi.ReservationFindings;
 import sfo.ops.network.AddressGate;
 import sfo.ops.network.Namespace;
 import sfo.ops.network.Network;
@@ -47,6 +48,7 @@ import sfo.ops.server.GroupServers;
 import sfo.ops.server.UnitAdapter;
 import sfo.ops.share.Accounts;
 import sfo.ops.share.AnsweringSharesAdapter;
+import sfo.ops.share.ServerFindings;
 import sfo.ops.share.ShareChecks;
 import sfo.ops.share.StartedAtBoot;
 import sfo.ops.share.nfs.KernelNfsAdapter;
@@ -312,6 +314,14 @@ public final class LinuxHost implements Host, AutoCloseable {
         boolean kernel = group.byKernel().contains(KernelServer.NFS);
         return new NfsFindings()
                 .of(settings.appliance(), group.shares(), kernel, served ? mounts(group) : Map.of(), call);
+    }
+
+    @Override
+    public List<Reason> probeServers(GroupDefinition group, Call call) throws HostException {
+        List<Reason> found = new ArrayList<>(
+                new ServerFindings(servers).of(group, mounts(group).values()));
+        found.addAll(ReservationFindings.of(group, this::mountPoint, call));
+        return found;
     }
 
     @Override

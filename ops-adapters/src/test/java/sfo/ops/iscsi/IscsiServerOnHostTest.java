@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,14 +26,21 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.AdapterContract;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.server.GroupServers;
 import sfo.ops.share.GroupHostLab;
+import sfo.protocol.model.Cidr;
+import sfo.protocol.model.FailoverInterface;
+import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
+import sfo.protocol.model.MacChoice;
+import sfo.protocol.model.Reason;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.AnsweringTargets;
 import sfo.protocol.plan.Resource.IscsiServer;
@@ -152,7 +160,7 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
     }
 
     @Test
-    void aDiskIsWrittenThroughAndSaysThatItHasNoCache() throws Exception {
+    void opensALunForSynchronousWrites() throws Exception {
         IscsiTarget vm = target("vm", 1, 1);
         adapter("a").apply(server(vm), call());
         lab.open();
@@ -174,6 +182,57 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
                 .allSatisfy(info -> assertThat(
                                 Integer.parseInt(info.replaceFirst("(?s).*flags:\\s+(\\d+).*", "$1"), 8) & sync)
                         .isEqualTo(sync));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {Reserver.WRITE_EXCLUSIVE, Reserver.EXCLUSIVE_ACCESS})
+    void warnsOfARegistrationAndStillVerifiesTheReservedLun(int type) throws Exception {
+        IscsiTarget vm = target("vm", 1, 1);
+        adapter("a").apply(server(vm), call());
+        lab.open();
+        FailoverInterface address = new FailoverInterface(
+                "fo0",
+                List.of(Cidr.parse(ADDRESS + "/24")),
+                new MacChoice(MacChoice.Kind.NONE, Optional.empty()),
+                List.of(),
+                List.of(),
+                Map.of());
+        GroupDefinition group = new GroupDefinition(
+                        lab.group, 1, "a", List.of("a", "b"), List.of(address), List.of(), List.of())
+                .withTargets(List.of(vm));
+        assertThat(ReservationFindings.of(group, (name, volume) -> dir.resolve("vol"), call()))
+                .isEmpty();
+
+        new Reserver(lab, ME, vm.iqn()).reserve(type);
+
+        assertThat(ReservationFindings.of(group, (name, volume) -> dir.resolve("vol"), call()))
+                .extracting(Reason::code)
+                .containsExactly("RESERVATIONS-NOT-KEPT");
+        assertThat(asking().holds(question(vm), asking().inspect(question(vm), call())))
+                .isTrue();
+    }
+
+    @Test
+    void zeroesWithFewWrites() throws Exception {
+        IscsiTarget vm = target("vm", 1, 1);
+        adapter("a").apply(server(vm), call());
+        lab.open();
+        assertThat(io(ME, vm, 1, "write -P 7 0 16M").ok()).isTrue();
+        long before = writeCalls();
+
+        assertThat(io(ME, vm, 1, "write -z 512 15M").ok()).isTrue();
+
+        assertThat(writeCalls() - before).as("of 30,720 blocks").isLessThan(200);
+        byte[] expected = new byte[(int) BYTES];
+        Arrays.fill(expected, (byte) 7);
+        Arrays.fill(expected, 512, 512 + (15 << 20), (byte) 0);
+        assertThat(Arrays.mismatch(Files.readAllBytes(file(vm.luns().get(0))), expected))
+                .isEqualTo(-1);
+    }
+
+    private long writeCalls() throws Exception {
+        String counters = Files.readString(Path.of("/proc", lab.processes().get(0), "io"));
+        return Long.parseLong(counters.replaceFirst("(?s).*syscw: (\\d+).*", "$1"));
     }
 
     @Test

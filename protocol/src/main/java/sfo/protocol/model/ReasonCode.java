@@ -341,6 +341,26 @@ public enum ReasonCode {
             "The NIC is down, is a port of a bridge or bond, or is no longer spare",
             "Bring it up, or name the bridge or bond with the command shown",
             Weight.BLOCKS),
+    CHANGES_NOT_DURABLE(
+            Area.HOST,
+            "A power cut can lose acknowledged changes: an earlier release started the servers, or the kernel NFS server exports a btrfs volume",
+            "Restart the servers with the command shown, or use NFS-Ganesha; see [Durability](durability.md)",
+            Weight.WARNS),
+    DURABILITY_RELAXED(
+            Area.HOST,
+            "The group is set to `--durability relaxed`, so a power cut can lose acknowledged changes other than writes",
+            "Run `sfo group set GROUP --durability strict`",
+            Weight.WARNS),
+    RESERVATIONS_NOT_KEPT(
+            Area.HOST,
+            "iSCSI initiators have registered for persistent reservations that a move or a failover drops",
+            "Use [LIO](iscsi.md#persistent-reservations) for clustered initiators",
+            Weight.WARNS),
+    SMB_FILES_OPEN(
+            Area.HOST,
+            "SMB clients have files open, which they must reopen after a move or an undo. `sfo check` does not report this",
+            "Ask the users to save and close their files first",
+            Weight.WARNS),
     NFS_ACL_IGNORED(
             Area.HOST,
             "An NFS export contains a POSIX ACL that the installed NFS-Ganesha cannot enforce",

@@ -125,6 +125,10 @@ public final class Render {
             table.row("witnesses", String.join(", ", group.witnesses()));
         }
         group.lease().ifPresent(lease -> table.row("lease", lease(lease)));
+        if (group.servers().isPresent()) {
+            table.row("durability", group.serverSettings().relaxed() ? "relaxed" : "strict")
+                    .row("NFSv4 lease", group.serverSettings().nfsLease() + " s");
+        }
         group.former().ifPresent(former -> table.row("previously", former(former)));
         group.volumes().forEach(v -> table.row("volume", v.name() + ", " + MirrorTable.size(v)));
         group.domain()

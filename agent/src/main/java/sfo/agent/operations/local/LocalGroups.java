@@ -24,6 +24,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ServerSettings;
 
 /** Validates changes to groups with all members, and passes them to the group's actor. */
 final class LocalGroups implements GroupOperations {
@@ -112,6 +113,17 @@ final class LocalGroups implements GroupOperations {
         UnaryOperator<GroupDefinition> change = d -> DefinitionRules.byKernel(d, server, wanted);
         String done = server.word() + " is served by " + (wanted ? "the kernel" : "the group's own user-space server");
         return access.ifPossible(group, change, now -> access.change(group, change, done, by));
+    }
+
+    @Override
+    public CompletionStage<Answer> changeServers(String group, UnaryOperator<ServerSettings> settings, Operator by) {
+        UnaryOperator<GroupDefinition> change = d -> d.withServerSettings(settings.apply(d.serverSettings()));
+        return access.ifPossible(group, change, now -> {
+            ServerSettings changed = settings.apply(now.serverSettings());
+            String done = "group " + group + " has " + (changed.relaxed() ? "relaxed" : "strict")
+                    + " durability and an NFSv4 lease of " + changed.nfsLease() + " s";
+            return access.change(group, change, done, by);
+        });
     }
 
     @Override

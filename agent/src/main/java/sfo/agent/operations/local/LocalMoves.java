@@ -15,6 +15,7 @@ import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.group.RedundancyRules;
 import sfo.agent.rules.group.SurveyRules;
 import sfo.agent.rules.member.OperatorRequest;
+import sfo.agent.rules.readiness.ClientRules;
 import sfo.agent.rules.readiness.MoveRules;
 import sfo.agent.runtime.AgentContext;
 import sfo.protocol.control.Answer;
@@ -40,6 +41,29 @@ final class LocalMoves implements MoveOperations {
     public CompletionStage<Answer> move(
             String group, String to, boolean dryRun, Operator by, Consumer<Progress> progress) {
         return submit(new Planned(group, Planned.Kind.MOVE, to, dryRun), by, progress);
+    }
+
+    @Override
+    public CompletionStage<List<Reason>> costs(String group) {
+        return access.snapshots()
+                .thenCompose(all -> all.stream()
+                        .filter(known -> known.state()
+                                .definition()
+                                .filter(it -> it.name().equals(group))
+                                .isPresent())
+                        .findFirst()
+                        .map(this::costs)
+                        .orElseGet(() -> completedFuture(List.of())));
+    }
+
+    private CompletionStage<List<Reason>> costs(GroupViews.Known known) {
+        String active = known.state().claim().appliance();
+        List<String> asked =
+                active.equals(access.self()) || known.heard().contains(active) ? List.of(active) : List.of();
+        return access.survey(asked, false, known.state().definition())
+                .thenApply(surveys -> surveys.stream()
+                        .flatMap(survey -> ClientRules.costsOfHandover(survey.findings()).stream())
+                        .toList());
     }
 
     @Override

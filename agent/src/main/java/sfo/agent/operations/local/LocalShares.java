@@ -14,6 +14,7 @@ import sfo.agent.group.GroupsPart;
 import sfo.agent.operations.ShareOperations;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.agent.rules.member.MemberRules;
+import sfo.agent.rules.readiness.ClientRules;
 import sfo.agent.rules.readiness.ExposureRules;
 import sfo.agent.rules.readiness.NfsHandleRules;
 import sfo.agent.rules.saga.Planner;
@@ -105,6 +106,7 @@ final class LocalShares implements ShareOperations {
                             .thenApply(answer -> answer.exit() == ExitCode.DONE
                                     ? answer.besides(ExposureRules.involving(after, changed))
                                             .besides(NfsHandleRules.warnings(after.withShares(changed)))
+                                            .besides(ClientRules.durability(after.withShares(changed)))
                                     : answer));
         });
     }

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import sfo.agent.rules.definition.SkipRules;
+import sfo.agent.rules.readiness.ClientRules;
 import sfo.agent.rules.readiness.ExposureRules;
 import sfo.agent.rules.readiness.HostRules;
 import sfo.agent.rules.readiness.MaintenanceRules;
@@ -69,6 +70,8 @@ public final class SurveyRules {
         reasons.addAll(HostRules.mtus(group, surveys));
         reasons.addAll(ExposureRules.of(group));
         reasons.addAll(NfsHandleRules.warnings(group));
+        reasons.addAll(ClientRules.durability(group));
+        reasons.removeIf(ClientRules::isOnlyForHandover);
         reasons.addAll(MaintenanceRules.warnings(group, known.state().claim().appliance()));
         return List.copyOf(reasons);
     }

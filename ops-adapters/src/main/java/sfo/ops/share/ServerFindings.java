@@ -1,0 +1,85 @@
+package sfo.ops.share;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.ProcFs;
+import sfo.ops.server.GroupServers;
+import sfo.ops.server.GroupServers.Server;
+import sfo.ops.server.Preload;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.KernelServer;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
+
+/** What the running SMB and NFS servers of a group mean for a move or a failover. */
+public final class ServerFindings {
+    private final GroupServers servers;
+
+    public ServerFindings(GroupServers servers) {
+        this.servers = servers;
+    }
+
+    /** @param mounts the mount points of the group's volumes */
+    public List<Reason> of(GroupDefinition group, Collection<String> mounts) throws HostException {
+        List<Reason> found = new ArrayList<>();
+        Server smb = servers.server(group.name(), "smb");
+        boolean unsynced = isUnsynced(smb)
+                || (!group.byKernel().contains(KernelServer.NFS) && isUnsynced(servers.server(group.name(), "nfs")));
+        if (unsynced && !group.serverSettings().relaxed()) {
+            found.add(new Reason(
+                    ReasonCode.CHANGES_NOT_DURABLE.code(),
+                    Reason.Weight.WARNS,
+                    "An earlier release started the servers of group " + group.name()
+                            + ". A power cut can lose acknowledged changes, such as a rename.",
+                    "to restart them, run on the active appliance: sfo group set " + group.name()
+                            + " --durability strict"));
+        }
+        int open = openFiles(smb, mounts);
+        if (open > 0) {
+            found.add(new Reason(
+                    ReasonCode.SMB_FILES_OPEN.code(),
+                    Reason.Weight.WARNS,
+                    open + (open == 1 ? " SMB file is" : " SMB files are") + " open in group " + group.name()
+                            + ". Clients must reopen their files after a move, and lose their locks.",
+                    "ask the users to save and close their files first"));
+        }
+        return found;
+    }
+
+    private boolean isUnsynced(Server server) throws HostException {
+        return !servers.processes(server).isEmpty() && !Preload.SYNC_CHANGES.isLoadedIn(servers, server);
+    }
+
+    private int openFiles(Server server, Collection<String> mounts) throws HostException {
+        Set<Path> files = new HashSet<>();
+        for (ProcessHandle process : servers.processes(server)) {
+            try (Stream<Path> descriptors = Files.list(Path.of("/proc/" + process.pid() + "/fd"))) {
+                descriptors.forEach(descriptor -> {
+                    Path file = ProcFs.target(descriptor);
+                    if (mounts.stream().anyMatch(mount -> isClientFile(file, Path.of(mount)))
+                            && Files.isRegularFile(descriptor)) {
+                        files.add(file);
+                    }
+                });
+            } catch (IOException | UncheckedIOException e) {
+                if (process.isAlive()) {
+                    throw new HostException("cannot list the open files of process " + process.pid() + ": " + e, e);
+                }
+            }
+        }
+        return files.size();
+    }
+
+    private static boolean isClientFile(Path file, Path mount) {
+        return file.startsWith(mount) && !file.startsWith(mount.resolve(".sfo"));
+    }
+}
