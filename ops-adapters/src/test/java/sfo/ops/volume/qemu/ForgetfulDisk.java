@@ -1,5 +1,6 @@
 package sfo.ops.volume.qemu;
 
+import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,16 +20,16 @@ import sfo.ops.exec.Exec;
  * A block device with a volatile write cache, as disks have: what was not flushed is gone when its power is cut, because
  * it was only in the memory of a process (nbdkit's write-back cache) that was killed.
  */
-final class ForgetfulDisk {
+public final class ForgetfulDisk {
     private final Exec exec;
     /** What survives the cut. */
     final Path platter;
 
     private final Path socket;
-    private final Path file;
-    final String device;
+    public final Path file;
+    public final String device;
 
-    ForgetfulDisk(Exec exec, Path folder, long bytes) throws Exception {
+    public ForgetfulDisk(Exec exec, Path folder, long bytes) throws Exception {
         this.exec = exec;
         Files.createDirectories(folder);
         this.platter = folder.resolve("platter");
@@ -62,8 +63,19 @@ final class ForgetfulDisk {
         }
     }
 
+    /** Copies what a power cut would leave now. */
+    public void copyFlushed(Path copy) throws HostException, IOException {
+        String pid = Files.readString(platter.resolveSibling("nbdkit.pid")).strip();
+        exec.need(call(), "kill", "-STOP", pid);
+        try {
+            exec.need(call(), "cp", "--sparse=always", "--remove-destination", platter.toString(), copy.toString());
+        } finally {
+            exec.need(call(), "kill", "-CONT", pid);
+        }
+    }
+
     /** SIGKILL of the cache, and whatever the kernel still holds for the device is thrown away with it. */
-    void cutPower() throws HostException {
+    public void cutPower() throws HostException {
         for (String tool : List.of("nbdkit", "nbdfuse")) {
             try (Stream<ProcessHandle> all = ProcessHandle.allProcesses()) {
                 all.filter(p -> isOurs(p, tool)).forEach(ProcessHandle::destroyForcibly);
