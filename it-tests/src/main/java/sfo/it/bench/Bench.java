@@ -80,6 +80,12 @@ public final class Bench implements Callable<Integer> {
     private boolean disks;
 
     @Option(
+            names = "--durability",
+            description =
+                    "instead, and always in namespaces: SMB and NFS transfers with strict and relaxed durability, and WRITE SAME")
+    private boolean durability;
+
+    @Option(
             names = "--scale",
             split = ",",
             paramLabel = "SIZE=GIB",
@@ -146,6 +152,8 @@ public final class Bench implements Callable<Integer> {
         archive();
         if (disks) {
             Disks.measure(runs).forEach(figure -> figures.put(figure.name(), figure));
+        } else if (durability) {
+            Durability.measure(runs).forEach(figure -> figures.put(figure.name(), figure));
         } else if (journal) {
             LongJournal.measure().forEach(figure -> figures.put(figure.name(), figure));
         } else if (!scale.isEmpty()) {
