@@ -40,13 +40,13 @@ import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.plan.Facts;
 
-/** I1 where claims meet: ties, rollbacks, amnesia, minorities, operators on several appliances at the same moment. */
+/** Invariant I1 under competing claims: ties, rollbacks, lost journals, minorities and concurrent failovers. */
 @Timeout(60)
 class ClaimsTest {
     private static final Claim A1 = claim(1, "a");
     private static final Claim B2 = claim(2, "b");
 
-    /** Members that hear one another, unless they are down; whatever is sent waits until it is delivered. */
+    /** A network between the members that are up. Messages are queued until delivered. */
     private static final class Wire {
         private record Letter(String from, String to, GroupMessage message) {}
 
@@ -59,7 +59,7 @@ class ClaimsTest {
             }
         }
 
-        /** What a member's last decision sent is on its way. */
+        /** Queues the messages from the member's last decision. */
         void post(OneMember member) {
             for (MemberEffect.Send send : member.acts(MemberEffect.Send.class)) {
                 letters.add(new Letter(member.me.self(), send.to(), send.message()));
@@ -80,7 +80,7 @@ class ClaimsTest {
             while (deliverOne(anyOrder)) {}
         }
 
-        /** A second passes for everyone. */
+        /** Advances every member by one second. */
         void second() {
             for (OneMember member : up.values()) {
                 post(member.at(member.millis + 1_000).tick());
@@ -97,7 +97,7 @@ class ClaimsTest {
     // --- ties
 
     @Test
-    void aTieIsNeverResolvedByAgentsAndBothServeNothingNewUntilAnOperatorChooses() {
+    void leavesTiedClaimsForOperatorToResolve() {
         GroupDefinition pair = Sample.group();
         OneMember a = OneMember.serving("a", pair, claim(2, "a"));
         OneMember b = OneMember.of("b", pair, B2);
@@ -116,7 +116,7 @@ class ClaimsTest {
         long stored = a.state.ordinal() + b.state.ordinal();
         wire.second();
         assertThat(a.state.ordinal() + b.state.ordinal())
-                .as("it is stored once")
+                .as("the conflict is stored once")
                 .isEqualTo(stored);
 
         wire.post(b.wants(new OperatorRequest.Resolve(OneMember.ROOT)));
@@ -126,13 +126,13 @@ class ClaimsTest {
         wire.deliver();
         assertThat(a.state.claim()).isEqualTo(b.state.claim());
         assertThat(a.state.conflict()).isEmpty();
-        assertThat(a.state.openOperation()).as("it releases").contains("files-2");
+        assertThat(a.state.openOperation()).as("a releases the group").contains("files-2");
     }
 
     // --- a rolled-back claim
 
     @Test
-    void aRollbackNamesTheOldHolderSoThatItMayServeWhenItReturns() {
+    void returnsClaimOnRollbackSoFormerActiveCanResume() {
         OneMember b = OneMember.of("b", Sample.group(), A1).wants(OneMember.failover());
         b.proved(OneMember.failover(), "a");
         String saga = b.opened().saga();
@@ -154,9 +154,9 @@ class ClaimsTest {
         assertThat(opens(a, Kind.RESUME)).isTrue();
     }
 
-    /** What clients wrote in that moment nobody else has. */
+    /** Clients may already have written data that no other member has. */
     @Test
-    void whoLosesItsPowerWhileItOpensIsTheHolderAllTheSame() {
+    void keepsClaimAfterPowerLossWhileOpeningInterface() {
         for (boolean open : List.of(true, false)) {
             OneMember b = OneMember.of("b", Sample.group(), A1).wants(OneMember.failover());
             b.proved(OneMember.failover(), "a");
@@ -176,26 +176,26 @@ class ClaimsTest {
     }
 
     @Test
-    void aRollbackGivesNothingBackThatAnotherHasClaimedMeanwhile() {
+    void keepsNewerClaimOfAnotherMemberOnRollback() {
         OneMember b = OneMember.of("b", Sample.members("a", "b", "c"), A1)
                 .stored(n -> new GroupEvent.ClaimKnown(n, B2, "", Sample.NOON))
                 .stored(n -> new GroupEvent.OperationOpened(n, "files-2", Optional.of("a"), Sample.NOON));
         Claim c3 = claim(3, "c");
         b.hears(Sample.serving("c", c3));
-        assertThat(b.told("files-2")).as("it goes back at once").hasSize(1);
+        assertThat(b.told("files-2")).as("the rollback starts immediately").hasSize(1);
         b.ended("files-2", Kind.FAILOVER, "a", Outcome.UNDONE, "held by c");
         assertThat(b.state.claim()).isEqualTo(c3);
     }
 
-    /** Its operator was told that nothing came of it: by then another may serve. */
+    /** The operator was told that the failover failed, so another member may be serving by now. */
     @Test
-    void votesThatComeAfterItHasGivenUpAreGivenBack() {
+    void returnsClaimWhenVotesArriveAfterTimeout() {
         GroupDefinition five = Sample.members("a", "b", "c", "d", "e");
         OneMember b = OneMember.of("b", five, A1).wants(OneMember.failover()).proved(OneMember.failover(), "a");
         Claim mine = b.voting();
         b.hears(new GroupMessage.Acknowledge("c", "files", mine, mine));
         b.hears(b.fresh(Sample.standingBy("c", mine)));
-        assertThat(b.state.claim()).as("counted, and not yet its own").isEqualTo(A1);
+        assertThat(b.state.claim()).as("the vote is counted, but the claim is not stored yet").isEqualTo(A1);
         b.at(8_100).tick();
         assertThat(b.noMajority()).startsWith("2 of 5 ");
 
@@ -205,16 +205,16 @@ class ClaimsTest {
         assertThat(back.appliance()).isEqualTo("a");
         assertThat(back.isGivenBack()).isTrue();
         b.hears(b.fresh(Sample.standingBy("e", mine)));
-        assertThat(b.state.claim()).as("once").isEqualTo(back);
+        assertThat(b.state.claim()).as("the claim is returned once").isEqualTo(back);
         assertThat(b.orders()).isEmpty();
 
         OneMember a = OneMember.of("a", five, A1).hears(Sample.standingBy("b", back));
-        assertThat(a.state.claim()).as("whom it names takes it").isEqualTo(back);
+        assertThat(a.state.claim()).as("a accepts the returned claim").isEqualTo(back);
     }
 
-    /** A holder that is cut off hears nothing of it, and its lease runs out all the same. */
+    /** A partitioned active appliance never learns of the returned claim, but its lease still expires. */
     @Test
-    void aClaimThatIsGivenBackBindsItsHolderIfTheOneBeforeDid() {
+    void carriesLeaseOverToReturnedClaim() {
         GroupDefinition leased = Sample.members("a", "b", "w").withLease(Optional.of(new Lease(5)));
         for (boolean bound : List.of(true, false)) {
             OneMember b = OneMember.of("b", leased, A1);
@@ -225,9 +225,9 @@ class ClaimsTest {
         }
     }
 
-    /** With the voter a majority knows the claim; it would confirm whoever gave it up. */
+    /** With the late voter, a majority knows the claim and could confirm the candidate that abandoned it. */
     @Test
-    void ofThreeALateVoteConfirmsNobodyToServe() {
+    void doesNotServeAfterLateVoteInGroupOfThree() {
         OneMember b = OneMember.of("b", Sample.members("a", "b", "c"), A1);
         Claim mine =
                 b.wants(OneMember.failover()).proved(OneMember.failover(), "a").voting();
@@ -238,9 +238,9 @@ class ClaimsTest {
         assertThat(b.orders()).isEmpty();
     }
 
-    /** What was voted for at the first try counts for nothing at the second, and is given back beside it. */
+    /** Votes for the first attempt do not count for the second, and the first claim is returned. */
     @Test
-    void whoTriesAgainIsNotHelpedByVotesForWhatItHasGivenUp() {
+    void doesNotCountVotesForAbandonedClaimOnRetry() {
         OneMember b = OneMember.of("b", Sample.members("a", "b", "c", "d", "e"), A1);
         Claim first =
                 b.wants(OneMember.failover()).proved(OneMember.failover(), "a").voting();
@@ -260,10 +260,10 @@ class ClaimsTest {
         assertThat(b.orders()).isEmpty();
     }
 
-    // --- amnesia
+    // --- lost journal
 
     @Test
-    void anAmnesiacAbstainsSoThatOneOfThreeAloneClaimsNothing() {
+    void abstainsAfterJournalLossSoCandidateLacksMajority() {
         GroupDefinition three = Sample.members("a", "b", "c");
         OneMember b = OneMember.of("b", three, A1).forgetful();
         OneMember c = OneMember.of("c", three, A1);
@@ -277,7 +277,7 @@ class ClaimsTest {
     }
 
     @Test
-    void anAmnesiacVotesNotForItselfEither() {
+    void doesNotVoteForItselfAfterJournalLoss() {
         GroupDefinition three = Sample.members("a", "b", "c");
         OneMember b = OneMember.of("b", three, A1).forgetful();
         OneMember c = OneMember.of("c", three, A1);
@@ -292,14 +292,14 @@ class ClaimsTest {
     }
 
     @Test
-    void anAmnesiacVotesAgainOnceItHasHeardAllOthersAndNotBefore() {
+    void votesAgainAfterJournalLossOnceAllPeersRespond() {
         GroupDefinition three = Sample.members("a", "b", "c");
         OneMember b = OneMember.of("b", three, A1).forgetful().at(1_000);
         b.hears(b.fresh(Sample.serving("a", A1)));
         assertThat(b.state.abstains()).isTrue();
         b.hears(Sample.standingBy("c", A1));
         assertThat(b.state.abstains())
-                .as("that may be older than what was lost")
+                .as("the heartbeat may predate the journal loss")
                 .isTrue();
         assertThat(b.waitsFor()).startsWith("to hear from all").contains("sfo resolve files");
         b.hears(b.standsBy("c"));
@@ -310,7 +310,7 @@ class ClaimsTest {
     }
 
     @Test
-    void anAmnesiacConfirmsNobody() {
+    void ignoresConfirmationFromAbstainingPeer() {
         OneMember a = OneMember.serving("a", Sample.group(), A1).booted("next").at(1_000);
         Beat sure = a.standsBy("b");
         Beat forgot = new Beat(
@@ -333,7 +333,7 @@ class ClaimsTest {
     // --- five members, two of which missed the last claim
 
     @Test
-    void whoMissedTheLastClaimNeitherConfirmsAnOldHolderNorClaimsOverTheNewOne() {
+    void preventsStaleMemberFromConfirmingOrReplacingNewerClaim() {
         GroupDefinition five = Sample.members("a", "b", "c", "d", "e");
         OneMember a = OneMember.serving("a", five, A1).booted("next");
         OneMember b = OneMember.serving("b", five, B2);
@@ -341,19 +341,19 @@ class ClaimsTest {
         OneMember d = OneMember.of("d", five, B2);
         OneMember e = OneMember.of("e", five, A1);
 
-        // a is back and hears e alone, which missed the claim as well
+        // a reboots and reaches only e, which also missed the claim
         e.on(new Input.Mirrors(List.of(Sample.mirror(Sync.LOST, Optional.of(Sample.NOON)))));
         Wire cutOff = new Wire(a, e);
         cutOff.second();
         cutOff.second();
-        assertThat(a.standing()).as("two of five confirm nothing").isEqualTo(Standing.UNCONFIRMED);
+        assertThat(a.standing()).as("two of five are no majority").isEqualTo(Standing.UNCONFIRMED);
         cutOff.post(e.wants(OneMember.failover()).proved(OneMember.failover(), "a"));
         cutOff.deliver();
         e.at(e.millis + 8_000).tick();
         assertThat(e.noMajority()).startsWith("1 of 5 ").contains(" 3 are required");
         assertThat(e.state.claim()).isEqualTo(A1);
 
-        // heard by all, a stands by and e knows who holds it
+        // the partition heals: a becomes a standby and e learns the current claim
         Wire whole = new Wire(a, b, c, d, e);
         whole.second();
         for (OneMember each : List.of(a, b, c, d, e)) {
@@ -363,7 +363,7 @@ class ClaimsTest {
         assertThat(a.standing()).isEqualTo(Standing.STANDS_BY);
         assertThat(b.standing()).isEqualTo(Standing.HOLDS);
 
-        // b dies, and e takes over from it with the votes of those that did know
+        // b fails, and e takes over with the votes of c and d
         Wire survivors = new Wire(c, d, e);
         for (int silent = 0; silent < 3; silent++) {
             survivors.second();
@@ -380,7 +380,7 @@ class ClaimsTest {
     }
 
     @Test
-    void aProposalFromOneThatMissedTheLastClaimIsAnsweredWithThatClaim() {
+    void answersStaleProposalWithCurrentClaim() {
         OneMember c = OneMember.of("c", Sample.members("a", "b", "c", "d", "e"), B2);
         for (Claim late : List.of(claim(2, "e"), claim(1, "e"))) {
             c.hears(new GroupMessage.Propose("e", "files", late));
@@ -390,9 +390,9 @@ class ClaimsTest {
         }
     }
 
-    /** It may be that only the claimant is cut off. */
+    /** The candidate may be the one that is partitioned. */
     @Test
-    void whoHearsTheHolderVotesForNobodyElseUntilThatFallsSilent() {
+    void withholdsVoteWhileActiveApplianceResponds() {
         OneMember c = OneMember.of("c", Sample.members("a", "b", "c"), A1);
         c.at(1_000).hears(Sample.serving("a", A1));
         GroupMessage.Propose propose = new GroupMessage.Propose("b", "files", B2);
@@ -403,7 +403,7 @@ class ClaimsTest {
     }
 
     @Test
-    void whoWaitsForVotesIsToldAsSoonAsOthersHearTheFailedOne() {
+    void abortsVoteWhenPeersReportFailedApplianceAlive() {
         OneMember b = OneMember.of("b", Sample.members("a", "b", "c"), A1)
                 .hears(Sample.tells("a:1"))
                 .wants(OneMember.failover())
@@ -414,7 +414,7 @@ class ClaimsTest {
     }
 
     @Test
-    void aHigherClaimThatAVoterKnowsEndsTheVote() {
+    void abortsVoteWhenVoterKnowsHigherClaim() {
         OneMember e = OneMember.of("e", Sample.members("a", "b", "c", "d", "e"), A1)
                 .wants(OneMember.failover())
                 .proved(OneMember.failover(), "a");
@@ -429,7 +429,7 @@ class ClaimsTest {
     // --- a definition that changed on one side of a partition
 
     @Test
-    void whoHasAnOlderDefinitionAsksForTheNewerOneAndVotesByIt() {
+    void fetchesNewerDefinitionAndUsesItsVoters() {
         GroupDefinition older = Sample.group();
         GroupDefinition newer = new GroupDefinition(
                 "files",
@@ -446,12 +446,12 @@ class ClaimsTest {
         assertThat(b.state.definition()).contains(newer);
         assertThat(a.state.definition()).contains(newer);
         b.wants(OneMember.failover()).proved(OneMember.failover(), "a");
-        assertThat(b.proposed()).as("of three, one is not enough any more").containsOnlyKeys("a", "c");
+        assertThat(b.proposed()).as("with three members, one vote is no longer enough").containsOnlyKeys("a", "c");
         assertThat(b.state.openOperation()).isEmpty();
     }
 
     @Test
-    void aNewerDefinitionInTheFailedOnesBackupSaysWhoHasToVote() {
+    void takesVotersFromNewerDefinitionInConfigBackup() {
         GroupDefinition older = Sample.group();
         GroupDefinition newer = new GroupDefinition(
                 "files",
@@ -473,7 +473,7 @@ class ClaimsTest {
     }
 
     @Test
-    void aDefinitionThatDoesNotNameThisApplianceIsNoneOfItsOwn() {
+    void rejectsDefinitionThatOmitsThisAppliance() {
         OneMember b = OneMember.of("b", Sample.group(), A1);
         GroupDefinition without = new GroupDefinition(
                 "files", 9, "a", List.of("a", "c"), Sample.group().interfaces(), List.of(), List.of());
@@ -494,7 +494,7 @@ class ClaimsTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    void ofTwoSurvivorsOfThreeThatCommandAtTheSameMomentExactlyOneWinsAndTheOtherIsToldWhy(long seed) {
+    void electsExactlyOneOfTwoConcurrentCandidates(long seed) {
         GroupDefinition three = Sample.members("a", "b", "c");
         List<OneMember> survivors = List.of(OneMember.of("b", three, A1), OneMember.of("c", three, A1));
         Contest contest = new Contest(seed, survivors);
@@ -511,7 +511,7 @@ class ClaimsTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    void howeverManyCommandAndWheneverNoTwoTakeOverFromTheSameHolder(long seed) {
+    void allowsAtMostOneTakeoverFromSameAppliance(long seed) {
         List<String> names = List.of("a", "b", "c", "d", "e", "f", "g");
         GroupDefinition group =
                 Sample.members(names.subList(0, 3 + new Random(seed).nextInt(5)).toArray(String[]::new));
@@ -526,7 +526,7 @@ class ClaimsTest {
                 .allMatch(answer -> answer.exit() == ExitCode.BUSY || answer.exit() == ExitCode.REFUSED);
     }
 
-    /** Each survivor's operator types a failover once; a is dead, and whoever lives is found alive. */
+    /** Each survivor requests one failover. Appliance a is down; probes find every other member alive. */
     private static final class Contest {
         final List<String> winners = new ArrayList<>();
         final Map<String, Answer> answers = new TreeMap<>();
@@ -539,7 +539,7 @@ class ClaimsTest {
         Contest(long seed, List<OneMember> survivors) {
             random = new Random(seed);
             wire = new Wire(survivors.toArray(OneMember[]::new));
-            // a vote is for one that was just heard
+            // members vote only for a candidate with a recent heartbeat
             wire.second();
             toType = new ArrayList<>(survivors);
         }
@@ -552,7 +552,7 @@ class ClaimsTest {
 
         void run() {
             for (int turn = 0; !toType.isEmpty() || !toProve.isEmpty() || !wire.letters.isEmpty(); turn++) {
-                assertThat(turn).as("they come to rest").isLessThan(20_000);
+                assertThat(turn).as("the contest terminates").isLessThan(20_000);
                 int dice = random.nextInt(6);
                 if (dice == 0 && !toType.isEmpty()) {
                     typed(toType.get(random.nextInt(toType.size())));
@@ -594,19 +594,19 @@ class ClaimsTest {
     }
 
     @Test
-    void whoseProofIsOverOnlyAfterAnotherHasClaimedTakesNothingFromThatOne() {
+    void abortsFailoverWhenAnotherMemberClaimsDuringProbe() {
         GroupDefinition five = Sample.members("a", "b", "c", "d", "e");
         OneMember c = OneMember.of("c", five, A1).wants(OneMember.failover());
         c.hears(Sample.busy("b", B2));
         c.proved(OneMember.failover(), "a");
-        assertThat(c.proposed()).as("no vote is asked for").isEmpty();
+        assertThat(c.proposed()).as("no vote is requested").isEmpty();
         assertThat(c.answer().exit()).isEqualTo(ExitCode.BUSY);
         assertThat(c.answer().text()).contains("another claim came first: " + B2.tag());
         assertThat(c.state.claim()).isEqualTo(B2);
     }
 
     @Test
-    void whoWaitsForVotesAsAnotherClaimsByAnOverrideTakesNothingFromThatOne() {
+    void abortsVoteWhenAnotherMemberClaimsByOverride() {
         GroupDefinition three = Sample.members("a", "b", "c");
         OneMember c = OneMember.of("c", three, A1).wants(OneMember.failover()).proved(OneMember.failover(), "a");
         Claim mine = c.voting();
@@ -620,7 +620,7 @@ class ClaimsTest {
     // --- override
 
     @Test
-    void anOverrideClaimsWithoutVotesAndIsJournaledWithItsReason() {
+    void claimsWithoutVotesOnOverrideAndStoresReason() {
         OneMember b = OneMember.of("b", Sample.members("a", "b", "c"), A1);
         OperatorRequest.Failover wish = OneMember.failover(Optional.of("c is at the workshop"));
         b.wants(wish)
@@ -631,7 +631,7 @@ class ClaimsTest {
                                 "a",
                                 List.of(new Reason("DEATH-UNPROVED", Weight.BLOCKS, "", "")),
                                 Optional.empty()));
-        assertThat(b.proposed()).as("no vote is asked for").isEmpty();
+        assertThat(b.proposed()).as("no vote is requested").isEmpty();
         assertThat(b.events())
                 .contains(new GroupEvent.ClaimKnown(
                         3, b.state.claim(), "failover from a, override: c is at the workshop", Sample.NOON));
@@ -642,7 +642,7 @@ class ClaimsTest {
     }
 
     @Test
-    void anOverrideIsShownUntilAnOperatorAcknowledgesIt() {
+    void showsOverrideUntilAcknowledged() {
         OneMember b = OneMember.of("b", Sample.group(), A1);
         OperatorRequest.Failover wish = OneMember.failover(Optional.of("its plug is in my hand"));
         b.wants(wish).proved(wish, "a");
@@ -651,7 +651,7 @@ class ClaimsTest {
         Consumer<Reason> shown =
                 Says.reason("OVERRIDDEN", Weight.WARNS, "on b", "its plug is in my hand", "sfo resolve files");
         assertThat(shown(b)).anySatisfy(shown);
-        assertThat(shown(b.booted("next"))).as("whatever happens").satisfiesExactly(shown);
+        assertThat(shown(b.booted("next"))).as("still shown after a reboot").satisfiesExactly(shown);
 
         b.wants(new OperatorRequest.Resolve(OneMember.ROOT));
         assertThat(b.answer()).isEqualTo(Answer.done("the override of group files is acknowledged"));
@@ -681,7 +681,7 @@ class ClaimsTest {
     }
 
     @Test
-    void withoutAnOverrideTheReasonIsTheOperatorsOwn() {
+    void storesOperatorReasonUnchangedWithoutOverride() {
         OneMember b = OneMember.of("b", Sample.group(), A1)
                 .wants(OneMember.failover())
                 .proved(OneMember.failover(), "a");
@@ -691,7 +691,7 @@ class ClaimsTest {
     }
 
     @Test
-    void allMembersOfEverySizeOfGroupAreAskedForTheirVote() {
+    void requestsAllVotesAndNeedsMajorityForEveryGroupSize() {
         for (int size = 3; size <= 7; size++) {
             List<String> names =
                     Stream.of("a", "b", "c", "d", "e", "f", "g").limit(size).toList();

@@ -29,7 +29,7 @@ import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Step;
 
-/** A group is made, changed and destroyed by its holder, on all members or on none. */
+/** The active appliance creates, changes and destroys a group, on all members or on none. */
 @Timeout(20)
 class DefinitionChangeTest {
     private static final Claim A1 = claim(1, "a");
@@ -55,14 +55,14 @@ class DefinitionChangeTest {
     private static final GroupDefinition OFFERED = CREATE.definition().under(1);
     private static final OperatorRequest.Destroy DESTROY = new OperatorRequest.Destroy(OneMember.ROOT);
 
-    // --- told
+    // --- received definitions
 
     @Test
-    void aNewDefinitionIsStoredAndAnsweredAndAnOldOneOnlyAnswered() {
+    void storesOnlyNewerDefinitionsAndAcknowledgesAll() {
         OneMember b = new OneMember("b").hears(definition(FIRST, Claim.NONE));
         assertThat(b.events()).containsExactly(new GroupEvent.Defined(1, FIRST, NOON));
         assertThat(b.sent()).containsExactly(kept(FIRST.version()));
-        assertThat(b.state.abstains()).as("nobody holds it yet").isFalse();
+        assertThat(b.state.abstains()).as("the group has no claim yet").isFalse();
 
         assertThat(b.hears(definition(FIRST, Claim.NONE)).events()).isEmpty();
         assertThat(b.sent()).containsExactly(kept(FIRST.version()));
@@ -78,9 +78,9 @@ class DefinitionChangeTest {
         assertThat(b.sent()).containsExactly(kept(SECOND.version()));
     }
 
-    /** It was offered to b, whose answer came when a had given up; or a's agent died before that. */
+    /** b acknowledged the definition after a had timed out, or after a's agent had crashed. */
     @Test
-    void whatWasNeverMadeIsKeptByNobody() {
+    void discardsDefinitionOfAbandonedCreation() {
         OneMember b = new OneMember("b").hears(definition(FIRST, Claim.NONE));
         GroupMessage beat = new GroupMessage.Beat(
                 "b",
@@ -98,22 +98,22 @@ class DefinitionChangeTest {
         OneMember a = new OneMember("a").hears(beat);
         GroupMessage nothing = new GroupMessage.Destroyed("a", "files", FIRST.version());
         assertThat(a.sent()).containsExactly(new MemberEffect.Send("b", nothing));
-        assertThat(a.wants(CREATE).hears(beat).sent()).as("it is being made").isEmpty();
+        assertThat(a.wants(CREATE).hears(beat).sent()).as("the creation is in progress").isEmpty();
 
         b.hears(new GroupMessage.AskDefinition("a", "files"));
-        assertThat(b.sent()).as("only its home offers it").isEmpty();
+        assertThat(b.sent()).as("only the home sends an unclaimed definition").isEmpty();
         OneMember knewOne = OneMember.of("b", FIRST, A1).stored(n -> new GroupEvent.Destroyed(n, NOON));
         knewOne.hears(definition(FIRST.under(2), Claim.NONE)).hears(new GroupMessage.AskDefinition("a", "files"));
-        assertThat(knewOne.sent()).as("nor one whose name was there before").isEmpty();
+        assertThat(knewOne.sent()).as("also if a destroyed group had the same name").isEmpty();
         b.hears(new GroupMessage.Destroyed("c", "files", FIRST.version()));
-        assertThat(b.state.destroyed()).as("c has not heard of it yet").isFalse();
+        assertThat(b.state.destroyed()).as("c may not have received the definition yet").isFalse();
         b.hears(nothing);
         assertThat(b.state.destroyed()).isTrue();
     }
 
-    /** Its operator, who saw the group come, would take it over from its home at once. */
+    /** An operator may request a failover as soon as the new group appears. */
     @Test
-    void anOfferIsAnsweredThoughAnOperatorWantsSomethingElseOfTheGroupThanToMakeIt() {
+    void acknowledgesDefinitionDuringFailoverRequest() {
         OneMember b = new OneMember("b").hears(definition(FIRST, Claim.NONE));
         b.wants(OneMember.failover(Optional.of("a"), Optional.empty()));
         assertThat(b.memory.operation()).isPresent();
@@ -121,7 +121,7 @@ class DefinitionChangeTest {
     }
 
     @Test
-    void whoServesPutsItsOwnAboveWhatAnotherMadeMeanwhileUnlessThatHoldsTheGroup() {
+    void supersedesReceivedDefinitionUnlessItsClaimIsHigher() {
         Claim mine = claim(2, "b");
         GroupDefinition others = version(9, "a", "b").under(1);
         OneMember b = OneMember.serving("b", GROUP, mine).hears(definition(others, A1));
@@ -133,7 +133,7 @@ class DefinitionChangeTest {
         GroupDefinition forgotten = GROUP.under(2).above(GROUP.under(2).version());
         OneMember repaired = OneMember.serving("b", GROUP, mine).hears(definition(forgotten, A1));
         assertThat(repaired.state.definition())
-                .as("made by itself, and lost with its journal: what is served is the older one")
+                .as("b lost the newer definition with its journal and serves the older one")
                 .contains(GROUP.above(forgotten.version()));
 
         OneMember superseded = OneMember.serving("b", GROUP, mine).hears(definition(others, claim(3, "a")));
@@ -141,7 +141,7 @@ class DefinitionChangeTest {
     }
 
     @Test
-    void aGroupThatSomebodyHoldsAndThatIsNotKnownHereWasForgottenHere() {
+    void abstainsOnLearningOfUnknownActiveGroup() {
         OneMember b = new OneMember("b").hears(definition(GROUP, A1));
         assertThat(b.events())
                 .containsExactly(
@@ -156,31 +156,31 @@ class DefinitionChangeTest {
     }
 
     @Test
-    void aDestroyedGroupIsMadeAnewAboveWhatIsRememberedOfItAndOfItsClaims() {
+    void requiresHigherVersionToRecreateDestroyedGroup() {
         OneMember b = OneMember.of("b", SECOND, claim(4, "b")).stored(n -> new GroupEvent.Destroyed(n, NOON));
         long least = FIRST.under(5).version();
         for (GroupDefinition low : List.of(FIRST, SECOND, FIRST.under(4))) {
             assertThat(b.hears(definition(low, Claim.NONE)).events()).isEmpty();
-            assertThat(b.sent()).as("what a new one has to have").containsExactly(kept(least));
+            assertThat(b.sent()).as("the minimum version for a new group").containsExactly(kept(least));
         }
         b.hears(definition(FIRST.under(5), Claim.NONE));
         assertThat(b.state.destroyed()).isFalse();
         assertThat(b.state.definition()).contains(FIRST.under(5));
         assertThat(b.standing())
-                .as("its claim is of the one that was destroyed")
+                .as("b's claim belongs to the destroyed group")
                 .isEqualTo(GroupRules.Standing.STANDS_BY);
         b.hears(new GroupMessage.Destroyed("c", "files", FIRST.under(4).version()));
         assertThat(b.state.destroyed()).isFalse();
         b.hears(new GroupMessage.Destroyed("a", "files", FIRST.under(5).version()));
-        assertThat(b.state.destroyed()).as("it came to nothing").isTrue();
+        assertThat(b.state.destroyed()).as("the creation was abandoned").isTrue();
         b.hears(definition(FIRST.under(5), Claim.NONE));
         assertThat(b.sent())
-                .as("once more is another one")
+                .as("another attempt needs a higher version")
                 .containsExactly(kept(FIRST.under(5).version() + 1));
     }
 
     @Test
-    void whatWasLeftOfACreationThatWasGivenUpIsNotTakenForTheNextOne() {
+    void requiresHigherVersionAfterAbandonedCreation() {
         OneMember b =
                 new OneMember("b").hears(definition(version(1, "a", "b", "w").under(1), Claim.NONE));
         assertThat(b.hears(definition(FIRST, Claim.NONE)).events()).isEmpty();
@@ -190,7 +190,7 @@ class DefinitionChangeTest {
     }
 
     @Test
-    void aGroupThatSomebodyHoldsIsNotMadeAnewByOneThatForgotIt() {
+    void refusesToRecreateActiveGroup() {
         for (GroupDefinition there : List.of(GROUP, GROUP.under(1), SECOND)) {
             OneMember b = OneMember.of("b", there, A1).hears(definition(FIRST, Claim.NONE));
             assertThat(b.events()).isEmpty();
@@ -200,12 +200,12 @@ class DefinitionChangeTest {
             assertThat(answer.refused())
                     .hasValueSatisfying(Says.text("already exists", "on b, run: sfo group show files"));
             b.hears(new GroupMessage.Destroyed("a", "files", FIRST.version()));
-            assertThat(b.state.destroyed()).as("what was not made").isFalse();
+            assertThat(b.state.destroyed()).as("only the refused creation is cancelled").isFalse();
         }
     }
 
     @Test
-    void ofTwoThatAreMadeAtOnceNoneIs() {
+    void rejectsPeerDefinitionWhileCreatingSameGroup() {
         OneMember a = new OneMember("a").wants(CREATE);
         a.hears(new GroupMessage.Definition("b", "files", version(1, "a", "b").under(1), Claim.NONE));
         assertThat(a.events()).isEmpty();
@@ -215,7 +215,7 @@ class DefinitionChangeTest {
     }
 
     @Test
-    void aGroupThatTurnsOutToBeThereIsNotMade() {
+    void abortsCreationWhenGroupAlreadyExists() {
         OneMember a = new OneMember("a").wants(CREATE).hears(keptBy("b"));
         a.hears(new GroupMessage.Definition("c", "files", OFFERED.under(2), claim(2, "c")));
         a.hears(keptBy("c"));
@@ -225,7 +225,7 @@ class DefinitionChangeTest {
     }
 
     @Test
-    void anUndosOwnOfferIsNotLearntFromADefinitionEither() {
+    void ignoresOwnHandoverOfferInReceivedDefinition() {
         OneMember b = OneMember.serving("b", GROUP, claim(2, "b"))
                 .stored(n -> new GroupEvent.OperationReopened(n, "files-2", "undo", NOON));
         Claim offer = new Claim(3, "a", GroupRules.offerId("files-2", "a"));
@@ -234,7 +234,7 @@ class DefinitionChangeTest {
     }
 
     @Test
-    void whoIsAskedForADefinitionTellsItWithItsClaimAndOneThatKnowsNoneSaysNothing() {
+    void answersDefinitionRequestOnlyForKnownGroup() {
         OneMember b = OneMember.of("b", GROUP, A1).hears(new GroupMessage.AskDefinition("a", "files"));
         assertThat(b.sent())
                 .containsExactly(new MemberEffect.Send("a", new GroupMessage.Definition("b", "files", GROUP, A1)));
@@ -245,17 +245,17 @@ class DefinitionChangeTest {
     }
 
     @Test
-    void aGroupIsDestroyedByTheWordOfItsHolderAloneAndNotWhileItIsServedHere() {
+    void acceptsDestroyOnlyFromActiveApplianceWhenNotServing() {
         assertThat(destroyedBy("a", OneMember.of("b", GROUP, A1))).isTrue();
         assertThat(destroyedBy("a", OneMember.of("b", GROUP, claim(2, "b")))).isFalse();
         assertThat(destroyedBy("a", OneMember.of("b", GROUP, claim(2, "c")))).isFalse();
         assertThat(destroyedBy("a", new OneMember("b").stored(n -> new GroupEvent.Defined(n, GROUP, NOON))))
-                .as("one that was not created after all")
+                .as("an abandoned creation")
                 .isTrue();
         assertThat(destroyedBy("a", OneMember.serving("b", GROUP, A1))).isFalse();
         OneMember gone = OneMember.of("b", GROUP, A1).stored(n -> new GroupEvent.Destroyed(n, NOON));
         gone.hears(new GroupMessage.Destroyed("a", "files"));
-        assertThat(gone.events()).as("once").isEmpty();
+        assertThat(gone.events()).as("stored once").isEmpty();
     }
 
     private static boolean destroyedBy(String from, OneMember member) {
@@ -263,7 +263,7 @@ class DefinitionChangeTest {
     }
 
     @Test
-    void whoeverStillSendsHeartbeatsOfADestroyedGroupIsToldSo() {
+    void notifiesPeersThatGroupWasDestroyed() {
         OneMember a = OneMember.of("a", GROUP, A1).stored(n -> new GroupEvent.Destroyed(n, NOON));
         a.on(new Input.Mirrors(List.of()));
         assertThat(a.sent()).containsExactly(new MemberEffect.Send("b", new GroupMessage.Destroyed("a", "files")));
@@ -272,7 +272,7 @@ class DefinitionChangeTest {
     // --- create
 
     @Test
-    void aGroupStartsOnceEveryMemberKeepsItsDefinition() {
+    void startsGroupOnceEveryMemberStoresDefinition() {
         OneMember a = new OneMember("a").wants(CREATE);
         GroupMessage offer = new GroupMessage.Definition("a", "files", OFFERED, Claim.NONE);
         assertThat(a.sent()).containsExactly(new MemberEffect.Send("b", offer), new MemberEffect.Send("c", offer));
@@ -284,9 +284,9 @@ class DefinitionChangeTest {
         a.hears(keptBy("b"));
         assertThat(a.state).isEqualTo(GroupState.EMPTY);
         a.at(1_000).tick();
-        assertThat(a.sent()).as("asked again").containsExactly(new MemberEffect.Send("c", offer));
+        assertThat(a.sent()).as("the request is repeated").containsExactly(new MemberEffect.Send("c", offer));
         a.hears(keptBy("b"));
-        assertThat(a.state).as("b has said so before").isEqualTo(GroupState.EMPTY);
+        assertThat(a.state).as("a duplicate acknowledgement from b").isEqualTo(GroupState.EMPTY);
 
         a.hears(keptBy("c"));
         Claim made = a.state.claim();
@@ -309,7 +309,7 @@ class DefinitionChangeTest {
                         "network.group-host", "network.free.fo0", "network.interface.fo0", "wire.fo0", "open.fo0");
 
         a.at(9_000).tick();
-        assertThat(a.answered()).as("its saga tells").isEmpty();
+        assertThat(a.answered()).as("the saga reports the result").isEmpty();
         a.ended("files-1", Kind.START, "a", Outcome.DONE, "");
         assertThat(a.answer().text()).isEqualTo("a serves group files after 9000 ms");
         assertThat(a.state.servingSaga()).contains("files-1");
@@ -317,14 +317,14 @@ class DefinitionChangeTest {
     }
 
     @Test
-    void whoForgotAGroupThatWasDestroyedMakesItAnewAboveWhatOthersRemember() {
+    void recreatesGroupAboveVersionKnownToPeers() {
         OneMember a = new OneMember("a").wants(CREATE);
         GroupDefinition anew = CREATE.definition().under(6);
         a.hears(new GroupMessage.DefinitionKept("b", "files", anew.version(), Optional.empty()));
         GroupMessage offer = new GroupMessage.Definition("a", "files", anew, Claim.NONE);
         assertThat(a.sent()).containsExactly(new MemberEffect.Send("b", offer), new MemberEffect.Send("c", offer));
         a.hears(keptBy("c"));
-        assertThat(a.state).as("what c kept is of no use").isEqualTo(GroupState.EMPTY);
+        assertThat(a.state).as("c acknowledged an outdated version").isEqualTo(GroupState.EMPTY);
         for (String member : List.of("b", "c")) {
             a.hears(new GroupMessage.DefinitionKept(member, "files", anew.version(), Optional.empty()));
         }
@@ -333,7 +333,7 @@ class DefinitionChangeTest {
     }
 
     @Test
-    void aGroupThatCouldNotStartIsNoneAnywhere() {
+    void destroysGroupEverywhereWhenStartFails() {
         OneMember a = new OneMember("a").wants(CREATE).hears(keptBy("b")).hears(keptBy("c"));
         a.ended("files-1", Kind.START, "a", Outcome.UNDONE, "no carrier");
         assertThat(a.state.destroyed()).isTrue();
@@ -344,7 +344,7 @@ class DefinitionChangeTest {
     }
 
     @Test
-    void aMemberThatRefusesOrIsSilentAbandonsIt() {
+    void abortsCreationWhenMemberRefusesOrTimesOut() {
         OneMember refused = new OneMember("a").wants(CREATE);
         refused.hears(new GroupMessage.DefinitionKept("c", "files", 1, Optional.of("c is not a member of the group")));
         assertAbandoned(refused, "group files was not created: c rejected it: c is not a member of the group");
@@ -368,7 +368,7 @@ class DefinitionChangeTest {
     }
 
     @Test
-    void aGroupIsMadeOnItsHomeAndOnce() {
+    void createsGroupOnlyOnHomeAndOnlyOnce() {
         OneMember b = new OneMember("b").wants(CREATE);
         assertThat(b.answer()).satisfies(Says.refusal("command on a", "b as the home"));
         OneMember a = OneMember.of("a", GROUP, A1).wants(CREATE);
@@ -382,7 +382,7 @@ class DefinitionChangeTest {
     }
 
     @Test
-    void wordsThatNobodyWaitsForChangeNothing() {
+    void ignoresUnexpectedAcknowledgements() {
         OneMember idle = OneMember.of("a", GROUP, A1).hears(keptBy("b"));
         assertThat(idle.acts()).isEmpty();
         OneMember starts = new OneMember("a").wants(CREATE).hears(keptBy("b")).hears(keptBy("c"));
@@ -401,7 +401,7 @@ class DefinitionChangeTest {
     }
 
     @Test
-    void noOtherWishIsMetWhereNoGroupIsKnown() {
+    void rejectsOtherRequestsForUnknownGroup() {
         for (OperatorRequest wish : List.of(
                 OneMember.failover(),
                 DESTROY,
@@ -419,7 +419,7 @@ class DefinitionChangeTest {
     }
 
     @Test
-    void aChangeIsServedBeforeItIsTheDefinition() {
+    void appliesChangeBeforeStoringDefinition() {
         OneMember a = OneMember.serving("a", GROUP, A1).wants(change(BARE.withShares(List.of())));
         assertThat(a.events()).isEmpty();
         SagaRequest.Adjust adjust = (SagaRequest.Adjust) a.orders().get(0).order();
@@ -441,7 +441,7 @@ class DefinitionChangeTest {
     }
 
     @Test
-    void aChangeThatCouldNotBeServedIsNoChange() {
+    void keepsDefinitionWhenChangeFails() {
         OneMember a = OneMember.serving("a", GROUP, A1).wants(change(BARE));
         a.adjusted("files-1", "smbd: no");
         assertThat(a.events()).isEmpty();
@@ -449,7 +449,7 @@ class DefinitionChangeTest {
     }
 
     @Test
-    void aChangeThatMakesNoSenseOrIsTypedElsewhereTouchesNothing() {
+    void rejectsChangeThatIsInvalidOrOnWrongAppliance() {
         OneMember a = OneMember.serving("a", GROUP, A1);
         a.wants(new OperatorRequest.Change(
                 from -> {
@@ -473,11 +473,11 @@ class DefinitionChangeTest {
     // --- destroy
 
     /**
-     * Of five: b, c and d confirm that a holds the group; e alone knows what a had made of it last. What a makes next must
-     * not be another one of that version.
+     * Of five members, b, c and d confirm a's claim, but only e has a's latest definition. Appliance a must not reuse
+     * that version.
      */
     @Test
-    void whoLostItsJournalAndServesAgainMakesNoOtherDefinitionOfAVersionThatIsThere() {
+    void doesNotReuseDefinitionVersionAfterJournalLoss() {
         GroupDefinition known = version(3, "a", "b", "c", "d", "e").under(1);
         GroupDefinition forgotten = known.withShares(List.of());
         OperatorRequest change = new OperatorRequest.Change(d -> d.withShares(List.of()), "done", OneMember.ROOT);
@@ -488,7 +488,7 @@ class DefinitionChangeTest {
         a.wants(change);
         assertThat(a.answer()).satisfies(Says.refusal("a may have lost", "sfo resolve files"));
         a.hears(new GroupMessage.Definition("e", "files", forgotten, A1));
-        assertThat(a.state.definition()).as("of others there may be newer ones").contains(known);
+        assertThat(a.state.definition()).as("other members may have newer versions").contains(known);
         a.hears(PeerMessageRulesTest.versioned(a.standsBy("e"), forgotten.version()));
         assertThat(a.state.definition()).contains(known.above(forgotten.version()));
         assertThat(a.state.abstains()).isFalse();
@@ -496,7 +496,7 @@ class DefinitionChangeTest {
     }
 
     @Test
-    void aGroupIsTakenDownBeforeItIsDestroyed() {
+    void releasesGroupBeforeDestroyingIt() {
         OneMember a = OneMember.serving("a", BARE, A1).wants(DESTROY);
         assertThat(a.events()).containsExactly(new GroupEvent.OperationReopened(6, "files-1", "destroy", NOON));
         assertThat(a.told("files-1")).containsExactly(new SagaInput.Release("destroyed by root"));
@@ -508,7 +508,7 @@ class DefinitionChangeTest {
     }
 
     @Test
-    void aGroupThatIsHeldHereAndServedNowhereIsDestroyedAtOnce() {
+    void destroysClaimedButUnservedGroupImmediately() {
         OneMember a = OneMember.of("a", BARE, A1).wants(DESTROY);
         assertThat(a.events()).containsExactly(new GroupEvent.Destroyed(3, NOON));
         assertThat(a.answer()).isEqualTo(Answer.done("group files was destroyed"));
@@ -516,7 +516,7 @@ class DefinitionChangeTest {
     }
 
     @Test
-    void aGroupIsNotDestroyedFromElsewhereNorWithItsVolumes() {
+    void refusesDestroyOnWrongApplianceOrWithVolumes() {
         assertThat(OneMember.of("b", BARE, A1).wants(DESTROY).answer().reasons())
                 .extracting(Reason::code)
                 .containsExactly("WRONG-APPLIANCE");
@@ -525,13 +525,13 @@ class DefinitionChangeTest {
         assertThat(a.events()).isEmpty();
         OneMember served = OneMember.serving("a", BARE, A1).booted("next").wants(DESTROY);
         assertThat(served.answer().reasons())
-                .as("something of it may be left here from before the boot")
+                .as("resources from before the reboot may remain")
                 .extracting(Reason::code)
                 .containsExactly("WRONG-APPLIANCE");
     }
 
     @Test
-    void plansAreOfTheDefinitionAndTheClaim() {
+    void buildsChangePlanFromDefinitionAndClaim() {
         OneMember a = OneMember.serving("a", GROUP, A1).wants(change(GROUP));
         Plan plan = ((SagaRequest.Adjust) a.orders().get(0).order()).plan();
         assertThat(plan.group()).isEqualTo("files");

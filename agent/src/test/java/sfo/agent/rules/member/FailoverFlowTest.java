@@ -37,7 +37,7 @@ import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
 
-/** What is asked, shown and refused on the way to a claim; what is touched before it: nothing. */
+/** Checks, progress and refusals of a failover. Nothing is changed before the claim is stored. */
 @Timeout(20)
 class FailoverFlowTest {
     private static final Claim A1 = claim(1, "a");
@@ -71,12 +71,12 @@ class FailoverFlowTest {
     // --- check
 
     @Test
-    void aCheckLooksAtTheHolderWithoutProvingItsDeath() {
+    void checksActiveApplianceWithoutProvingItDown() {
         OneMember b = b().wants(new OperatorRequest.Check());
         assertThat(b.acts())
                 .containsExactly(new MemberEffect.Assess(
                         "w", new OperatorRequest.Check(), GROUP, "a", List.of(), Optional.empty(), false, false));
-        assertThat(b.memory.operation()).as("others may be under way").isEmpty();
+        assertThat(b.memory.operation()).as("a check does not block other operations").isEmpty();
     }
 
     @ParameterizedTest
@@ -86,7 +86,7 @@ class FailoverFlowTest {
         "LOSSY,REFUSED,require --accept-loss",
         "BLOCKS,REFUSED,be refused"
     })
-    void aCheckIsDoneOnlyIfAFailoverWouldBeCarriedOutWithoutLoss(String weight, ExitCode exit, String word) {
+    void passesCheckOnlyIfFailoverWouldLoseNoData(String weight, ExitCode exit, String word) {
         List<Reason> reasons =
                 weight.equals("OK") ? List.of() : List.of(new Reason("X", Weight.valueOf(weight), "", ""));
         OneMember b = b().wants(new OperatorRequest.Check())
@@ -109,7 +109,7 @@ class FailoverFlowTest {
     }
 
     @Test
-    void aLookThatFailsIsNoLook() {
+    void refusesCheckAndFailoverWhenAssessmentFails() {
         OneMember b = b().wants(new OperatorRequest.Check())
                 .on(new Input.Assessed("w", new OperatorRequest.Check(), Optional.empty(), "ip hangs"));
         assertThat(b.answer()).satisfies(Says.refusedFor("LOOK-FAILED", "ip hangs", "sfo check files"));
@@ -119,7 +119,7 @@ class FailoverFlowTest {
     }
 
     @Test
-    void aHolderTellsWhatItCanOfTheOthersReadinessAndWhatItsOwnHostWouldStartByItself() {
+    void reportsStandbyReadinessAndAutostartOnActiveAppliance() {
         OneMember a = OneMember.serving("a", GROUP, A1);
         a.on(new Input.Mirrors(List.of(Sample.mirror(Sync.REPLICATING, Optional.empty()))));
         Reason fstab = new Reason("STARTED-AT-BOOT", Weight.BLOCKS, "/etc/fstab:3", "remove that line");
@@ -145,7 +145,7 @@ class FailoverFlowTest {
     // --- plan
 
     @Test
-    void aPlanIsThatOfTheFailoverWhoseHashItShows() {
+    void showsPlanWithSameHashAsFailover() {
         OneMember b = b().wants(new OperatorRequest.ShowPlan(false));
         Views.PlanView view = (Views.PlanView) b.answer().body().orElseThrow();
         assertThat(b.answer().exit()).isEqualTo(ExitCode.DONE);
@@ -158,7 +158,7 @@ class FailoverFlowTest {
     }
 
     @Test
-    void aHolderPlansNoFailoverButItsUndo() {
+    void showsOnlyUndoPlanOnActiveAppliance() {
         OneMember three =
                 OneMember.serving("a", Sample.members("a", "b", "c"), A1).wants(new OperatorRequest.ShowPlan(false));
         assertThat(three.answer()).satisfies(Says.answer(ExitCode.REFUSED, "a is the active appliance", "on b or c"));
@@ -183,9 +183,9 @@ class FailoverFlowTest {
                 .satisfiesExactly(Says.reason("WRONG-APPLIANCE", Weight.BLOCKS, "appliance a"));
     }
 
-    /** Only a written word, or a device that switched it off, says that the former holder writes nothing there. */
+    /** Only an override or fencing guarantees that the former active appliance no longer writes to the disk. */
     @Test
-    void aDiskThatAllReachHasToKeepAHolderOutThatWasOnlySilent() {
+    void guardsSharedDiskUnlessPeerIsFencedOrOverridden() {
         GroupDefinition disk = Sample.with(GROUP.interfaces(), List.of(Sample.shared("disk")), List.of());
         Views.DossierView off =
                 new Views.DossierView("a", "DEAD", List.of(new Views.EvidenceView("fence device, x", "OFF", "")));
@@ -211,7 +211,7 @@ class FailoverFlowTest {
     // --- begin
 
     @Test
-    void aFailoverProvesAndPreparesAndStoresNothing() {
+    void probesAndPreparesFailoverWithoutStoringEvents() {
         OneMember b = b().wants(OneMember.failover());
         assertThat(b.events()).isEmpty();
         assertThat(b.shown())
@@ -232,7 +232,7 @@ class FailoverFlowTest {
     }
 
     @Test
-    void whatTheHolderSaidWhenItServedLastIsLookedAtAndWhenItWasFoundDead() {
+    void usesLastHeartbeatAndTimeOfDeathInFailover() {
         MirrorState alone = Sample.mirror(Sync.SOLO, Optional.of(NOON));
         Beat said = new Beat(
                 "a",
@@ -256,11 +256,11 @@ class FailoverFlowTest {
         b.proved(OneMember.failover(), found(Optional.of(DEAD)));
         Resource.OpenInterface open = (Resource.OpenInterface)
                 b.opened().order().plan().step("open.fo0").orElseThrow().resource();
-        assertThat(open.connections()).as("reset at open").containsExactly("10.1.1.1:700 10.77.0.100:445");
+        assertThat(open.connections()).as("reset on opening").containsExactly("10.1.1.1:700 10.77.0.100:445");
     }
 
     @Test
-    void aSharedDiskWithAnOldRecordDoesNotKeepADeathFromBeingRecorded() {
+    void recordsDeathDespiteLaterTimestampOnSharedDisk() {
         OneMember b = OneMember.of("b", GROUP.withVolumes(List.of(Sample.shared("disk"))), A1);
         b.on(new Input.Mirrors(List.of(new MirrorState(
                 "files", "disk", MirrorState.Role.SECONDARY, A1, Sync.CLEAN, Optional.of(b.wall()), true, 0, "", ""))));
@@ -269,7 +269,7 @@ class FailoverFlowTest {
     }
 
     @Test
-    void settingTheClockBackAfterADeathWasRecordedDoesNotRefuseAFailover() {
+    void allowsFailoverWhenClockIsSetBackAfterDeath() {
         OneMember b = b();
         b.on(new Input.Mirrors(List.of(new MirrorState(
                 "files", "tank", MirrorState.Role.SECONDARY, A1, Sync.LOST, Optional.of(b.wall()), 0, "link", ""))));
@@ -280,7 +280,7 @@ class FailoverFlowTest {
     }
 
     @Test
-    void aDeathAfterWhichSomethingWasHeardIsNone() {
+    void discardsRecordedDeathAfterLaterResponse() {
         OneMember b = b().at(1_000);
         b.on(new Input.LookedAt("a", true, b.wall()));
         assertThat(b.wants(new OperatorRequest.Check())
@@ -293,7 +293,7 @@ class FailoverFlowTest {
                         .acts(MemberEffect.Assess.class)
                         .get(0)
                         .death())
-                .as("at the same moment is not after")
+                .as("a simultaneous response is not later")
                 .contains(b.wall());
         b.seen.put("a", b.wall().plusMillis(1));
         assertThat(b.wants(new OperatorRequest.Check())
@@ -304,7 +304,7 @@ class FailoverFlowTest {
     }
 
     @Test
-    void whoServesFailsOverFromNobody() {
+    void refusesFailoverWhileServing() {
         OneMember b = OneMember.serving("b", GROUP, B2).wants(OneMember.failover());
         assertThat(b.answer()).satisfies(Says.refusedFor("ALREADY-HOLDS", B2.tag(), "sfo status"));
         OneMember superseded = OneMember.serving("b", GROUP, B2)
@@ -314,13 +314,13 @@ class FailoverFlowTest {
     }
 
     @Test
-    void whoIsNamedAndDoesNotServeResumesInstead() {
+    void refusesFailoverOnClaimOwnerAndSuggestsResume() {
         assertThat(OneMember.of("b", GROUP, B2).wants(OneMember.failover()).answer())
                 .satisfies(Says.refusedFor("HELD-HERE", B2.tag(), "sfo resume files"));
     }
 
     @Test
-    void aFailoverIsFromTheHolderAndFromNobodyElse() {
+    void failsOverOnlyFromActiveAppliance() {
         OneMember b = OneMember.of("b", Sample.members("a", "b", "c"), A1);
         assertThat(b.wants(from("z")).answer()).satisfies(Says.answer(ExitCode.USAGE, "\"z\"", "one of a, c"));
         assertThat(b.wants(from("b")).answer().exit()).isEqualTo(ExitCode.USAGE);
@@ -335,7 +335,7 @@ class FailoverFlowTest {
     // --- assessed
 
     @Test
-    void whatBlocksOrLosesIsRefusedWithAllThatIsKnown() {
+    void refusesFailoverWithAllBlockingAndLossyReasons() {
         OneMember b = b().wants(OneMember.failover()).at(700);
         b.proved(OneMember.failover(), found(Optional.of(UNKNOWN), WARNED, BLOCKED, LOSSY));
         assertThat(b.answer())
@@ -353,7 +353,7 @@ class FailoverFlowTest {
     }
 
     @Test
-    void whatIsLostIsGivenUpOnTheOperatorsWordAlone() {
+    void proceedsWithLossyFailoverWhenLossIsAccepted() {
         OperatorRequest.Failover accepts = wish(Optional.empty(), Optional.empty(), true, false);
         OneMember b = b().wants(accepts).at(300).proved(accepts, found(Optional.of(DEAD), WARNED, LOSSY));
         assertThat(b.shown())
@@ -364,7 +364,7 @@ class FailoverFlowTest {
     }
 
     @Test
-    void aPlanWithAnotherHashIsNotCarriedOut() {
+    void refusesPlanWithDifferentHash() {
         OperatorRequest.Failover other = wish(Optional.empty(), Optional.of("0123456789ab"), false, false);
         OneMember b = b().wants(other).proved(other, found(Optional.of(DEAD)));
         assertThat(b.answer().exit()).isEqualTo(ExitCode.REFUSED);
@@ -383,7 +383,7 @@ class FailoverFlowTest {
     }
 
     @Test
-    void aDryRunShowsThePlanAndClaimsNothing() {
+    void showsPlanWithoutClaimingOnDryRun() {
         OperatorRequest.Failover dry = wish(Optional.empty(), Optional.empty(), false, true);
         OneMember b = b().wants(dry).proved(dry, found(Optional.of(DEAD)));
         assertThat(b.answer().body()).containsInstanceOf(Views.PlanView.class);
@@ -392,7 +392,7 @@ class FailoverFlowTest {
     }
 
     @Test
-    void aMacThatIsGivenIsPlannedPreparedAndUsed() {
+    void usesRequestedMacInPreparationAndPlan() {
         Mac mac = new Mac("02:00:00:00:00:09");
         OperatorRequest.Failover given = new OperatorRequest.Failover(
                 new Requests.Failover(
@@ -413,7 +413,7 @@ class FailoverFlowTest {
     }
 
     @Test
-    void anAnswerToAWishThatIsOverIsNone() {
+    void ignoresAssessmentOfFinishedRequest() {
         OneMember b = b().proved(OneMember.failover(), found(Optional.of(DEAD)));
         assertThat(b.acts()).isEmpty();
         assertThat(b.events()).isEmpty();
@@ -426,9 +426,9 @@ class FailoverFlowTest {
     // --- after the claim
 
     @Test
-    void aFailoverIsAnsweredByItsSagaAndTheDeadOneLeavesTheCluster() {
+    void reportsSagaResultAndMarksFailedApplianceDown() {
         OneMember b = b().wants(OneMember.failover()).proved(OneMember.failover(), found(Optional.of(DEAD)));
-        assertThat(b.state.returnsTo()).as("if nothing comes of it").contains("a");
+        assertThat(b.state.returnsTo()).as("the claim returns to a on rollback").contains("a");
         assertThat(b.acts()).startsWith(new MemberEffect.TellStanding());
         b.at(812).ended("files-2", OneMember.over(b.saga("files-2", Kind.FAILOVER, "a"), Outcome.DONE, ""));
         assertThat(b.events())
@@ -436,12 +436,12 @@ class FailoverFlowTest {
                         new GroupEvent.Serving(b.state.ordinal() - 1, "files-2", "boot", b.wall()),
                         new GroupEvent.OperationEnded(b.state.ordinal(), "files-2", "DONE", b.wall()));
         assertThat(b.acts(MemberEffect.Down.class)).containsExactly(new MemberEffect.Down("a"));
-        assertThat(b.sent()).as("it was given nothing that it opened").isEmpty();
+        assertThat(b.sent()).as("no handover result is sent").isEmpty();
         assertThat(b.answer().text()).isEqualTo("b serves group files after 812 ms");
     }
 
     @Test
-    void aFailoverThatIsStuckStaysOpen() {
+    void keepsStuckFailoverOpen() {
         OneMember b = b().wants(OneMember.failover()).proved(OneMember.failover(), found(Optional.of(DEAD)));
         b.ended("files-2", Kind.FAILOVER, "a", Outcome.NEEDS_ATTENTION, "");
         assertThat(b.events()).isEmpty();
@@ -449,11 +449,11 @@ class FailoverFlowTest {
         assertThat(b.acts(MemberEffect.Down.class)).isEmpty();
         assertThat(b.answer().exit()).isEqualTo(ExitCode.NEEDS_ATTENTION);
         b.ended("files-1", Kind.FAILOVER, "a", Outcome.DONE, "");
-        assertThat(b.acts()).as("another one's end is none of this").isEmpty();
+        assertThat(b.acts()).as("the end of another saga is ignored").isEmpty();
     }
 
     @Test
-    void whatTheDeadOneSaidLastIsForgottenWithTheClaim() {
+    void dropsFailedAppliancesHeartbeatOnClaim() {
         OneMember b = b().hears(Sample.serving("a", A1))
                 .at(2_000)
                 .wants(OneMember.failover())
@@ -464,7 +464,7 @@ class FailoverFlowTest {
     }
 
     @Test
-    void aNewerDefinitionOfTheBackupIsTakenOverWithTheClaimAndAnOlderOneIsNot() {
+    void adoptsBackupDefinitionOnlyIfNewer() {
         GroupDefinition newer = GROUP.withShares(List.of(Sample.smb("docs", 1)));
         OneMember b = b().wants(OneMember.failover());
         b.proved(OneMember.failover(), new Assessment(newer, "a", List.of(), Optional.empty()));
@@ -474,9 +474,9 @@ class FailoverFlowTest {
         assertThat(same.events()).noneMatch(GroupEvent.Defined.class::isInstance);
     }
 
-    /** The backup's definition was made under a later claim than is known here, and so the own one is above both. */
+    /** The backup's definition comes from a later claim than b knows, so b's new claim outranks c's too. */
     @Test
-    void whoWasNotProvedDeadIsNotTakenOverFromHoweverHighTheOwnClaimIs() {
+    void doesNotTakeOverFromUnprobedApplianceDespiteHigherClaim() {
         GroupDefinition five = Sample.members("a", "b", "c", "d", "e");
         OneMember b = OneMember.of("b", five, A1).wants(OneMember.failover());
         b.proved(OneMember.failover(), new Assessment(five.under(5), "a", List.of(), Optional.empty()));
@@ -493,7 +493,7 @@ class FailoverFlowTest {
     }
 
     @Test
-    void aGroupThatChangedWhileVotesWereCountedIsNotClaimedAndTheClaimThatTheyAreForGoesBack() {
+    void returnsClaimWhenDefinitionChangesDuringVote() {
         GroupDefinition three = Sample.members("a", "b", "c");
         OneMember b = OneMember.of("b", three, A1).wants(OneMember.failover());
         b.proved(OneMember.failover(), "a");
@@ -507,9 +507,9 @@ class FailoverFlowTest {
         assertThat(b.state.claim().appliance()).isEqualTo("a");
     }
 
-    /** Else a voter that asks for it is told the older one, and nobody can vote. */
+    /** Otherwise a voter that asks for the definition receives the older one and cannot vote. */
     @Test
-    void aNewerDefinitionOfTheBackupIsKnownHereBeforeVotesAreAskedForByIt() {
+    void storesNewerBackupDefinitionBeforeRequestingVotes() {
         GroupDefinition three = Sample.members("a", "b", "c");
         GroupDefinition newer = three.withShares(List.of(Sample.smb("docs", 1)));
         OneMember b = OneMember.of("b", three, A1).wants(OneMember.failover());
@@ -520,7 +520,7 @@ class FailoverFlowTest {
     }
 
     @Test
-    void whatIsUnderWayHereMeanwhileComesFirst() {
+    void reportsBusyWhenAnotherOperationOpensDuringProbe() {
         OneMember b = b().wants(OneMember.failover())
                 .stored(n -> new GroupEvent.OperationOpened(n, "files-1", Optional.empty(), NOON));
         b.proved(OneMember.failover(), found(Optional.empty()));
@@ -529,7 +529,7 @@ class FailoverFlowTest {
     }
 
     @Test
-    void aClaimOfTheSameGenerationAsAKnownOneIsNeverMade() {
+    void neverClaimsAlreadyKnownGeneration() {
         OneMember late = OneMember.of("b", Sample.members("a", "b", "c"), A1).wants(OneMember.failover());
         late.proved(OneMember.failover(), "a");
         Claim mine = late.voting();
@@ -542,7 +542,7 @@ class FailoverFlowTest {
     // --- votes
 
     @Test
-    void whatIsClaimedIsClaimedOnceHoweverManyVotesComeAfterwards() {
+    void ignoresVotesAfterClaimIsStored() {
         OneMember b = OneMember.of("b", Sample.members("a", "b", "c"), A1).wants(OneMember.failover());
         b.proved(OneMember.failover(), "a");
         Claim mine = b.voting();
@@ -552,24 +552,24 @@ class FailoverFlowTest {
         assertThat(b.acts()).isEmpty();
         b.at(6_000).tick();
         assertThat(b.proposed()).isEmpty();
-        assertThat(b.answered()).as("its saga tells").isEmpty();
+        assertThat(b.answered()).as("the saga reports the result").isEmpty();
     }
 
     @Test
-    void aVoterStoresTheClaimBeforeItAcknowledges() {
+    void storesClaimBeforeAcknowledgingIt() {
         OneMember c =
                 OneMember.of("c", Sample.members("a", "b", "c"), A1).hears(new GroupMessage.Propose("b", "files", B2));
         assertThat(c.events()).containsExactly(new GroupEvent.ClaimKnown(3, B2, "proposed by b", NOON));
         assertThat(c.sent())
                 .containsExactly(new MemberEffect.Send("b", new GroupMessage.Acknowledge("c", "files", B2, B2)));
         c.hears(new GroupMessage.Propose("b", "files", B2));
-        assertThat(c.events()).as("asked again").isEmpty();
+        assertThat(c.events()).as("a repeated proposal").isEmpty();
         assertThat(c.sent())
                 .containsExactly(new MemberEffect.Send("b", new GroupMessage.Acknowledge("c", "files", B2, B2)));
     }
 
     @Test
-    void whoServesOrIsAboutToVotesForNobody() {
+    void withholdsVoteWhileServingOrStarting() {
         for (OneMember busy : List.of(
                 OneMember.serving("a", Sample.members("a", "b", "c"), A1),
                 OneMember.of("a", Sample.members("a", "b", "c"), A1)
@@ -582,7 +582,7 @@ class FailoverFlowTest {
     }
 
     @Test
-    void ofTwoThatAskForVotesTheLowerYieldsAndTheHigherGoesOn() {
+    void yieldsOnlyToHigherConcurrentProposal() {
         GroupDefinition three = Sample.members("a", "b", "c");
         OneMember b = OneMember.of("b", three, A1).wants(OneMember.failover()).proved(OneMember.failover(), "a");
         b.hears(new GroupMessage.Propose("c", "files", claim(2, "c")));
@@ -600,7 +600,7 @@ class FailoverFlowTest {
     }
 
     @Test
-    void votesThatAreLateOrForNobodyChangeNothing() {
+    void ignoresUnrequestedVotesAndTimesOut() {
         GroupDefinition three = Sample.members("a", "b", "c");
         OneMember idle = OneMember.of("b", three, A1);
         idle.hears(new GroupMessage.Acknowledge("c", "files", B2, B2));
@@ -615,7 +615,7 @@ class FailoverFlowTest {
     }
 
     @Test
-    void aSignOfLifeWhileVotesAreCountedRefusesAndTheClaimThatTheyAreForGoesBack() {
+    void returnsClaimWhenPeerRespondsDuringVote() {
         OneMember b = OneMember.of("b", Sample.members("a", "b", "c"), A1).wants(OneMember.failover());
         b.at(100).proved(OneMember.failover(), "a");
         Claim mine = b.voting();
@@ -631,11 +631,11 @@ class FailoverFlowTest {
         assertThat(b.state.claim().generation()).isEqualTo(3);
 
         b.hears(b.standsBy("c"));
-        assertThat(b.orders()).as("c confirms nothing to b").isEmpty();
+        assertThat(b.orders()).as("c's heartbeat does not start a resume on b").isEmpty();
     }
 
     @Test
-    void aSignOfLifeDoesNotCountAgainstTheOperatorsWord() {
+    void ignoresPeerResponseOnOverride() {
         OperatorRequest.Failover override = OneMember.failover(Optional.of("it hangs"));
         OneMember sure = b().wants(override).at(100);
         sure.seen.put("a", sure.wall());
@@ -644,7 +644,7 @@ class FailoverFlowTest {
     }
 
     @Test
-    void theProofIsKeptForTheNextFailoverAndAnAssessmentWithoutOneKeepsNone() {
+    void storesDeathFromRefusedFailoverOnlyIfProved() {
         OneMember b = b().wants(OneMember.failover()).at(900);
         b.proved(OneMember.failover(), found(Optional.of(DEAD), BLOCKED));
         assertThat(b.state.deaths()).containsEntry("a", NOON);
@@ -666,7 +666,7 @@ class FailoverFlowTest {
     }
 
     @Test
-    void whileTheLeaseMayRunItWaitsAndSaysHowLong() {
+    void waitsForLeaseAndShowsRemainingTime() {
         OneMember b = leased(LEASED).wants(OneMember.failover()).at(11_500);
         b.proved(OneMember.failover(), new Assessment(LEASED, "a", List.of(), Optional.of(DEAD)));
         assertThat(b.shown().get(1))
@@ -681,7 +681,7 @@ class FailoverFlowTest {
     }
 
     @Test
-    void anOverrideWaitsForNoLease() {
+    void skipsLeaseWaitOnOverride() {
         OperatorRequest.Failover override = OneMember.failover(Optional.of("its plug is in my hand"));
         OneMember b = leased(LEASED).wants(override);
         b.proved(override, new Assessment(LEASED, "a", List.of(), Optional.empty()));
@@ -689,7 +689,7 @@ class FailoverFlowTest {
     }
 
     @Test
-    void withALeaseThoseWhoHaveNotVotedAreAskedAgain() {
+    void repeatsProposalToMissingVotersUnderLease() {
         GroupDefinition four = Sample.members("a", "b", "c", "d").withLease(Optional.of(new Lease(5)));
         OneMember b = leased(four).at(17_000).wants(OneMember.failover());
         b.proved(OneMember.failover(), new Assessment(four, "a", List.of(), Optional.empty()));
@@ -704,9 +704,9 @@ class FailoverFlowTest {
         assertThat(b.noMajority()).startsWith("2 of 4 ").contains(" 3 are required");
     }
 
-    /** Whoever voted may tell it of that before this appliance does. */
+    /** A voter may report the returned claim to a before b does. */
     @Test
-    void underALeaseWhoIsGivenTheClaimBackIsKnownToBeBoundByItWhereItIsGiven() {
+    void recordsLeaseWhenReturningClaim() {
         GroupDefinition three = Sample.members("a", "b", "c").withLease(Optional.of(new Lease(5)));
         OneMember b = leased(three).at(17_000).wants(OneMember.failover());
         b.proved(OneMember.failover(), new Assessment(three, "a", List.of(), Optional.empty()));
@@ -718,7 +718,7 @@ class FailoverFlowTest {
     }
 
     @Test
-    void theHolderItselfVotesWithoutWaitingForItsOwnLease() {
+    void votesWithoutWaitingForOwnLease() {
         GroupDefinition three = Sample.members("a", "b", "c").withLease(Optional.of(new Lease(5)));
         OneMember a = OneMember.of("a", three, A1).at(1_000);
         a.hears(new GroupMessage.Propose("b", "files", B2));
@@ -729,7 +729,7 @@ class FailoverFlowTest {
     }
 
     @Test
-    void theTimeOfTheOperatorsWishIsThatOfItsBeginning() {
+    void datesOperationFromStartOfRequest() {
         OneMember b = b().at(2_000).wants(OneMember.failover());
         Operation operation = b.memory.operation().orElseThrow();
         assertThat(operation.beganAt()).isEqualTo(NOON.plusMillis(2_000));
@@ -738,7 +738,7 @@ class FailoverFlowTest {
         assertThat(b.state.deaths()).containsEntry("a", operation.beganAt());
         assertThat(b.shown())
                 .extracting(Progress::millis)
-                .as("what its proof took")
+                .as("the duration of the probe")
                 .containsExactly(500L);
     }
 }

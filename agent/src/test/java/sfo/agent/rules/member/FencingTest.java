@@ -25,7 +25,7 @@ import sfo.protocol.model.Lease;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 
-/** When the failed appliance is switched off, what that proves, and what a failover does where it could not be. */
+/** When the failed appliance is fenced, what fencing proves, and what a failover does if fencing fails. */
 @Timeout(20)
 class FencingTest {
     private static final Claim A1 = claim(1, "a");
@@ -66,14 +66,14 @@ class FencingTest {
     private static void assertAsksToSwitchOff(OneMember b) {
         assertThat(b.acts(MemberEffect.Fence.class)).containsExactly(new MemberEffect.Fence("w", "a"));
         assertThat(b.answered()).isEmpty();
-        assertThat(b.state.claim()).as("nothing is claimed before").isEqualTo(A1);
+        assertThat(b.state.claim()).as("nothing is claimed before fencing").isEqualTo(A1);
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void theFailedOneIsSwitchedOffThenLookedAtAnewThenTakenOverFrom(boolean unproved) {
+    void fencesThenProbesAgainThenTakesOver(boolean unproved) {
         OneMember b = b(GROUP).wants(wish());
-        assertThat(b.orders()).as("what is looked at ahead would be old").isEmpty();
+        assertThat(b.orders()).as("preparation before fencing would be stale").isEmpty();
         b.proved(wish(), unproved ? found(GROUP, UNPROVED) : found(GROUP));
         assertAsksToSwitchOff(b);
 
@@ -81,7 +81,7 @@ class FencingTest {
         assertThat(b.acts(MemberEffect.Assess.class))
                 .containsExactly(new MemberEffect.Assess(
                         "w", wish(), GROUP, "a", List.of(), Optional.empty(), false, true, List.of(OFF)));
-        assertThat(b.orders()).as("now it is looked ahead").hasSize(1);
+        assertThat(b.orders()).as("preparation starts after fencing").hasSize(1);
         b.proved(wish(), foundOff(GROUP));
         assertThat(b.acts(MemberEffect.Fence.class)).isEmpty();
         assertThat(b.opened().order().dossier()).contains(new DossierView("a", "DEAD", List.of(OFF)));
@@ -89,7 +89,7 @@ class FencingTest {
     }
 
     @Test
-    void aSignOfLifeRefusesAndNobodyIsSwitchedOff() {
+    void refusesWithoutFencingWhenPeerResponds() {
         OneMember b = b(GROUP).wants(wish());
         b.proved(wish(), found(GROUP, ALIVE));
         assertThat(b.acts(MemberEffect.Fence.class)).isEmpty();
@@ -99,7 +99,7 @@ class FencingTest {
     }
 
     @Test
-    void aLivingOneIsSwitchedOffOnTheOperatorsExplicitWord() {
+    void fencesRespondingPeerWhenRequested() {
         OneMember b = b(GROUP).wants(wish("fence"));
         b.seen.put("a", b.wall());
         b.at(10_500).proved(wish("fence"), found(GROUP, ALIVE));
@@ -109,12 +109,12 @@ class FencingTest {
         b.on(new Input.Fenced("w", "a", true, "Status: OFF"));
         b.at(13_500).proved(wish("fence"), foundOff(GROUP));
         assertThat(b.state.claim().appliance())
-                .as("what was heard before counts no more")
+                .as("responses from before fencing are ignored")
                 .isEqualTo("b");
     }
 
     @Test
-    void oneThatLivesOnIsNotTheOneThatWasSwitchedOff() {
+    void refusesFailoverWhenPeerRespondsAfterFencing() {
         OneMember b = b(GROUP).wants(wish("fence"));
         b.proved(wish("fence"), found(GROUP, ALIVE));
         b.on(new Input.Fenced("w", "a", true, "Status: OFF"));
@@ -135,7 +135,7 @@ class FencingTest {
     }
 
     @Test
-    void whatElseSpeaksAgainstAFailoverIsFoundBeforeAnybodyIsSwitchedOff() {
+    void runsPreflightChecksBeforeFencing() {
         OneMember b = b(GROUP).wants(wish("fence"));
         b.proved(wish("fence"), found(GROUP, ALIVE, NO_NIC));
         assertThat(b.acts(MemberEffect.Fence.class)).isEmpty();
@@ -144,7 +144,7 @@ class FencingTest {
     }
 
     @Test
-    void whereItCannotBeSwitchedOffTheFailoverIsRefusedUnlessOverridden() {
+    void refusesFailoverWhenFencingFailsUnlessOverridden() {
         OneMember b = b(GROUP).wants(wish());
         b.proved(wish(), found(GROUP));
         b.on(new Input.Fenced("w", "a", false, "no route to host"));
@@ -166,7 +166,7 @@ class FencingTest {
     }
 
     @Test
-    void aPlanACheckAndADryRunSwitchNobodyOffAndSayThatItWouldBe() {
+    void doesNotFenceOnPlanCheckOrDryRun() {
         OneMember b = b(GROUP).wants(new OperatorRequest.ShowPlan(false));
         assertThat(b.acts(MemberEffect.Fence.class)).isEmpty();
         assertThat(((PlanView) b.answer().body().orElseThrow()).fence()).contains(AGENT);
@@ -178,7 +178,7 @@ class FencingTest {
     }
 
     @Test
-    void withoutADeviceNobodyIsSwitchedOff() {
+    void skipsFencingWithoutFenceDevice() {
         OneMember b = OneMember.of("b", GROUP, A1).fences("c", AGENT).wants(wish("fence"));
         assertThat(b.answer().reasons()).extracting(Reason::code).containsExactly("NO-FENCE");
         b.wants(wish()).proved(wish(), found(GROUP));
@@ -187,7 +187,7 @@ class FencingTest {
     }
 
     @Test
-    void oneThatIsOffPassesNoFramesWhateverItsLease() {
+    void skipsLeaseWaitAfterFencing() {
         GroupDefinition leased = GROUP.withLease(Optional.of(new Lease(60)));
         OneMember b = b(leased).stored(n -> new GroupEvent.Leased(n, A1, NOON)).hears(Sample.serving("a", A1));
         b.wants(wish()).proved(wish(), found(leased));
@@ -202,12 +202,12 @@ class FencingTest {
         unbound.on(new Input.Fenced("w", "a", true, "Status: OFF"));
         unbound.proved(wish(), foundOff(leased));
         assertThat(unbound.state.claim().appliance())
-                .as("one that was never heard to be bound by it too")
+                .as("also if a was never known to be bound by the lease")
                 .isEqualTo("b");
     }
 
     @Test
-    void aMinoritySwitchesNobodyOff() {
+    void doesNotFenceWithoutMajority() {
         GroupDefinition three = Sample.members("a", "b", "c");
         OneMember b = b(three).wants(wish());
         b.proved(wish(), found(three));
@@ -217,7 +217,7 @@ class FencingTest {
         OneMember two = b(three);
         two.hears(two.standsBy("c")).wants(wish()).proved(wish(), found(three));
         assertAsksToSwitchOff(two);
-        // that may take longer than votes do
+        // fencing may take longer than the vote timeout
         two.at(50_000).on(new Input.Fenced("w", "a", true, "Status: OFF"));
         two.proved(wish(), foundOff(three));
         two.tick();
@@ -228,7 +228,7 @@ class FencingTest {
     }
 
     @Test
-    void whatNobodyWaitsForAnyMoreChangesNothing() {
+    void ignoresUnexpectedFenceResult() {
         OneMember b = b(GROUP).on(new Input.Fenced("w", "a", true, "Status: OFF"));
         assertThat(b.acts()).isEmpty();
         assertThat(b.events()).isEmpty();

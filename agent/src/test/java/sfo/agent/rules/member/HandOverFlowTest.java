@@ -32,7 +32,7 @@ import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
-/** I1 in a hand-over: the giver waits for the outcome, the receiver opens under a valid permit or never. */
+/** Invariant I1 in a handover: the source waits for the outcome, and the receiver opens only under a valid permit. */
 @Timeout(20)
 class HandOverFlowTest {
     private static final Claim A1 = claim(1, "a");
@@ -43,9 +43,9 @@ class HandOverFlowTest {
     private static final List<Target> TARGETS = List.of(new Target("tank", "10.78.0.12", 10_809, "files-tank-3"));
     private static final long VALID = 15_000;
 
-    // --- the giver, b
+    // --- the source, b
 
-    /** It serves, and an operator has typed an undo that its saga carries out. */
+    /** b serves the group, and its saga is running an operator's undo. */
     private static OneMember undoing() {
         return undoing(GROUP);
     }
@@ -87,7 +87,7 @@ class HandOverFlowTest {
         return new SagaEvent.Permitted(4, OFFER, TARGETS, VALID, NOON);
     }
 
-    /** Everything is released, and the mirrors' writes are taken. */
+    /** All resources are released, and the mirror targets are open. */
     private static OneMember offering() {
         return offering(GROUP);
     }
@@ -119,18 +119,18 @@ class HandOverFlowTest {
     }
 
     @Test
-    void aGiverTakesTheMirrorsWritesOffersIsAskedStoresAndGives() {
+    void opensTargetsThenOffersStoresAndSendsPermit() {
         OneMember b = undoing().on(new Input.SagaWantsHandOver("files-2", released()));
         assertThat(b.acts()).containsExactly(new MemberEffect.OpenTargets(OFFER, GROUP.volumes()));
-        assertThat(b.events()).as("the offer is no claim yet").isEmpty();
+        assertThat(b.events()).as("the offer is not a claim yet").isEmpty();
         b.on(new Input.SagaWantsHandOver("files-2", released()));
-        assertThat(b.acts()).as("once").isEmpty();
+        assertThat(b.acts()).as("the targets are opened once").isEmpty();
 
         b.on(new Input.TargetsOpened(OFFER, TARGETS, ""));
         assertThat(b.sent())
                 .containsExactly(new MemberEffect.Send("a", new GroupMessage.OfferPermit("b", "files", OFFER)));
         b.hears(new GroupMessage.AskPermit("a", "files", OFFER, "nonce"));
-        assertThat(b.sent()).as("stored first").isEmpty();
+        assertThat(b.sent()).as("the permit is stored first").isEmpty();
         assertThat(outcome(b)).isEqualTo(new SagaInput.StorePermit(OFFER, TARGETS, VALID));
         assertThat(b.memory.handOver().permit()).isEqualTo(Claim.NONE);
 
@@ -144,7 +144,7 @@ class HandOverFlowTest {
     }
 
     @Test
-    void aGroupWithoutVolumesIsHandedOverWithoutTargets() {
+    void handsOverGroupWithoutVolumesWithoutTargets() {
         GroupDefinition bare = Sample.with(GROUP.interfaces(), List.of(), List.of());
         OneMember b = OneMember.serving("b", bare, B2)
                 .hears(Sample.standingBy("a", B2))
@@ -156,11 +156,11 @@ class HandOverFlowTest {
     }
 
     @Test
-    void whatIsAskedTooSoonTwiceOrForAnotherClaimStoresNothing() {
+    void ignoresEarlyDuplicateOrMismatchedPermitRequest() {
         GroupMessage.AskPermit ask = new GroupMessage.AskPermit("a", "files", OFFER, "nonce");
         OneMember early = undoing().on(new Input.SagaWantsHandOver("files-2", released()));
         assertThat(early.hears(ask).told("files-2"))
-                .as("the mirrors are not taken yet")
+                .as("the mirror targets are not open yet")
                 .isEmpty();
         OneMember b = offering();
         assertThat(b.hears(new GroupMessage.AskPermit("a", "files", claim(3, "a"), "nonce"))
@@ -175,7 +175,7 @@ class HandOverFlowTest {
     }
 
     @Test
-    void mirrorsThatCannotBeTakenEndTheHandOver() {
+    void abortsHandoverWhenMirrorTargetsFailToOpen() {
         OneMember b = undoing()
                 .on(new Input.SagaWantsHandOver("files-2", released()))
                 .on(new Input.TargetsOpened(OFFER, List.of(), "no qemu-storage-daemon"));
@@ -193,7 +193,7 @@ class HandOverFlowTest {
     }
 
     @Test
-    void whoIsNotAskedInTimeServesOn() {
+    void abortsHandoverWhenPermitIsNotRequestedInTime() {
         OneMember slow = undoing().on(new Input.SagaWantsHandOver("files-2", released()));
         assertThat(slow.at(24_999).tick().told("files-2")).isEmpty();
         assertThat(slow.at(25_000).tick().told("files-2"))
@@ -201,10 +201,10 @@ class HandOverFlowTest {
 
         OneMember b = offering();
         assertThat(b.at(4_999).tick().told("files-2")).isEmpty();
-        assertThat(b.sent()).as("no permit that is not stored").isEmpty();
+        assertThat(b.sent()).as("no permit is sent before it is stored").isEmpty();
         assertThat(b.at(5_000).tick().told("files-2"))
                 .containsExactly(new SagaInput.HandedOver(false, "a did not request the handover permit in time"));
-        assertThat(b.tick().told("files-2")).as("once").isEmpty();
+        assertThat(b.tick().told("files-2")).as("reported once").isEmpty();
 
         OneMember asked = offering().at(3_000).hears(new GroupMessage.AskPermit("a", "files", OFFER, "nonce"));
         assertThat(asked.at(7_999).tick().told("files-2"))
@@ -214,7 +214,7 @@ class HandOverFlowTest {
     }
 
     @Test
-    void aPermitIsToldAgainUntilItsOutcomeIsKnown() {
+    void resendsPermitUntilOutcomeIsKnown() {
         OneMember b = giving();
         assertThat(b.at(4_999).tick().sent()).isEmpty();
         assertThat(b.at(5_000).tick().sent()).containsExactly(new MemberEffect.Send("a", given()));
@@ -223,11 +223,11 @@ class HandOverFlowTest {
     }
 
     @Test
-    void onlyAProofThatTheReceiverIsDeadAfterThePermitRanOutTakesItBack() {
+    void reclaimsOnlyWhenPermitExpiredAndReceiverIsDown() {
         OneMember b = giving();
         assertThat(b.at(16_999).tick().acts(MemberEffect.Prove.class)).isEmpty();
         assertThat(b.at(17_000).tick().acts(MemberEffect.Prove.class))
-                .as("two seconds later, for clocks that run at different speeds")
+                .as("two seconds later, to allow for clock drift")
                 .containsExactly(new MemberEffect.Prove(OFFER, GROUP, "a"));
         assertThat(b.at(21_999).tick().acts(MemberEffect.Prove.class)).isEmpty();
         assertThat(b.at(22_000).tick().acts(MemberEffect.Prove.class)).hasSize(1);
@@ -245,12 +245,12 @@ class HandOverFlowTest {
                 .isEqualTo(new SagaInput.HandedOver(false, "the handover permit expired, and a is confirmed down"));
         assertThat(b.waitsFor()).isEmpty();
         assertThat(b.memory.handOver().permit())
-                .as("until the higher claim is stored nobody is confirmed under it")
+                .as("the permit blocks confirmations until the higher claim is stored")
                 .isEqualTo(OFFER);
     }
 
     @Test
-    void aSilentReceiverThatOnlyFencingCouldStopIsNotReplacedWithoutAnOperator() {
+    void needsOperatorWhenOnlyFencingCouldStopSilentReceiver() {
         OneMember b = giving().fences("a", "fence_ipmilan");
         b.at(17_000).tick().on(new Input.Proved(OFFER, true));
         assertThat(b.told("files-2")).isEmpty();
@@ -263,7 +263,7 @@ class HandOverFlowTest {
     }
 
     @Test
-    void aLeaseDoesNotProveThatASilentReceiverAcknowledgedNothingAlone() {
+    void needsOperatorWhenReceiverMayHaveWrittenDespiteLease() {
         OneMember b = giving(LEASED);
         b.on(new Input.Mirrors(List.of(Sample.side(MirrorState.Sync.LOST))));
         b.at(23_250).tick().on(new Input.Proved(OFFER, true));
@@ -272,7 +272,7 @@ class HandOverFlowTest {
     }
 
     @Test
-    void aReceiverThatOutlivedItsMirrorIsNotReplacedWithoutAnOperator() {
+    void needsOperatorWhenReceiverOutlivedItsMirror() {
         OneMember b = giving();
         b.on(new Input.Mirrors(List.of(Sample.side(MirrorState.Sync.LOST))));
         b.at(17_000).tick().on(new Input.Proved(OFFER, false));
@@ -281,12 +281,12 @@ class HandOverFlowTest {
         assertThat(b.waitsFor()).contains("sfo resolve files", "missing here");
     }
 
-    /** A large pool takes longer to import than a permit lasts. */
+    /** Importing a large pool can take longer than a permit lasts. */
     @Test
-    void aReceiverThatIsHeardAtItsWorkIsGivenMoreTimeUntilThePermitHasRunOut() {
+    void extendsPermitForBusyReceiverUntilItExpires() {
         GroupMessage ask = new GroupMessage.AskPermit("a", "files", OFFER, "more");
         OneMember b = giving().at(16_000).hears(ask);
-        assertThat(b.sent()).as("it may have refused what it was given").isEmpty();
+        assertThat(b.sent()).as("the receiver may have refused the permit").isEmpty();
         b.hears(Sample.busy("a", OFFER)).hears(ask);
         assertThat(b.orders()).as("stored once").isEmpty();
         assertThat(b.sent())
@@ -296,20 +296,20 @@ class HandOverFlowTest {
         assertThat(b.at(33_000).tick().acts(MemberEffect.Prove.class)).hasSize(1);
 
         b.hears(new GroupMessage.AskPermit("a", "files", OFFER, "late"));
-        assertThat(b.sent()).as("it may be taken back at any moment").isEmpty();
+        assertThat(b.sent()).as("the group may be reclaimed at any moment").isEmpty();
         assertThat(b.at(38_000).tick().acts(MemberEffect.Prove.class)).hasSize(1);
     }
 
     @Test
-    void underALeaseItIsTakenBackOnlyOnceThatHasRunOutToo() {
+    void waitsForLeaseExpiryBeforeReclaiming() {
         OneMember b = giving(LEASED);
         assertThat(b.at(23_249).tick().acts(MemberEffect.Prove.class)).isEmpty();
         assertThat(b.at(23_250).tick().acts(MemberEffect.Prove.class)).hasSize(1);
     }
 
-    /** Another one may hear, and confirm, the receiver that is silent here. */
+    /** Another voter may still reach and confirm the receiver. */
     @Test
-    void ofThreeWhoVoteAMajorityHasToAgreeThatItIsTakenBack() {
+    void needsMajorityToReclaimWithThreeVoters() {
         OneMember b = giving(GROUP.on(new Terms(List.of("w"), Optional.empty())));
         b.at(17_000).tick().on(new Input.Proved(OFFER, true));
         Claim back = new Claim(5, "b", GroupRules.offerId("files-2", "b"));
@@ -318,9 +318,9 @@ class HandOverFlowTest {
                         && s.message() instanceof GroupMessage.Propose p
                         && p.claim().equals(back));
         assertThat(b.told("files-2")).isEmpty();
-        assertThat(b.answered()).as("w has a moment to say so").isEmpty();
+        assertThat(b.answered()).as("w still has time to vote").isEmpty();
         assertThat(b.at(18_000).tick().proposed())
-                .as("it may have heard the receiver until now")
+                .as("w may have heard the receiver until now")
                 .containsEntry("w", back);
 
         b.at(22_000).tick().on(new Input.Proved(OFFER, true));
@@ -335,7 +335,7 @@ class HandOverFlowTest {
     }
 
     @Test
-    void theReceiversWordOrItsHeartbeatIsTheOutcome() {
+    void takesOutcomeFromReceiversMessageOrHeartbeat() {
         assertThat(outcome(giving().hears(new GroupMessage.NotOpened("a", "files", OFFER, "no carrier"))))
                 .isEqualTo(new SagaInput.HandedOver(false, "no carrier"));
         assertThat(giving().hears(new GroupMessage.NotOpened("a", "files", claim(2, "a"), ""))
@@ -347,7 +347,7 @@ class HandOverFlowTest {
         assertThat(offering()
                         .hears(new GroupMessage.Opened("a", "files", OFFER))
                         .told("files-2"))
-                .as("nothing was given yet")
+                .as("no permit was sent yet")
                 .isEmpty();
         assertThat(outcome(giving().hears(Sample.serving("a", OFFER))))
                 .isEqualTo(new SagaInput.HandedOver(true, "a is serving the group"));
@@ -356,12 +356,12 @@ class HandOverFlowTest {
                         false, "a did not take over; for the cause, on a, run: sfo history files"));
         assertThat(giving().hears(Sample.busy("a", OFFER)).told("files-2")).isEmpty();
         assertThat(giving().hears(Sample.busy("a", claim(4, "b"))).told("files-2"))
-                .as("it may have opened, and be on its way to release")
+                .as("the receiver may have opened and be releasing now")
                 .isEmpty();
     }
 
     @Test
-    void anOperatorWhoKnowsEndsTheWaiting() {
+    void endsWaitForOutcomeOnResolve() {
         OneMember b = giving().at(17_000).tick().on(new Input.Proved(OFFER, false));
         b.wants(new OperatorRequest.Resolve(OneMember.ROOT));
         assertThat(outcome(b)).isEqualTo(new SagaInput.HandedOver(false, "resolved by root"));
@@ -369,17 +369,17 @@ class HandOverFlowTest {
     }
 
     @Test
-    void aGiverThatWasRestartedKnowsWhatItPermittedAndWaitsForAllOfIt() {
+    void restoresPermitAfterRestartAndWaitsFullValidity() {
         SagaState permitted = released().apply(permit());
         OneMember b = undoing().restarted().at(100_000);
         b.on(new Input.SagaWantsHandOver("files-2", permitted));
-        assertThat(b.acts()).as("told at the next tick").isEmpty();
+        assertThat(b.acts()).as("sent at the next tick").isEmpty();
         assertThat(b.memory.handOver().permit()).isEqualTo(OFFER);
         assertThat(b.on(new Input.TargetsOpened(OFFER, TARGETS, "")).acts())
-                .as("what it offers no more")
+                .as("the offer is not repeated")
                 .isEmpty();
         b.hears(Sample.busy("a", OFFER)).hears(new GroupMessage.AskPermit("a", "files", OFFER, "another"));
-        assertThat(b.sent()).as("nor for longer: it may have run out before").isEmpty();
+        assertThat(b.sent()).as("no extension: the permit may have expired before the restart").isEmpty();
         assertThat(b.tick().sent())
                 .containsExactly(new MemberEffect.Send(
                         "a", new GroupMessage.Permit("b", "files", OFFER, "", GROUP, TARGETS, VALID)));
@@ -388,13 +388,13 @@ class HandOverFlowTest {
     }
 
     @Test
-    void aPermitThatIsStoredForAnotherOfferIsNotGiven() {
+    void doesNotSendPermitStoredForAnotherOffer() {
         OneMember b = offering().hears(new GroupMessage.AskPermit("a", "files", OFFER, "nonce"));
         b.on(new Input.PermitStored(new SagaEvent.Permitted(4, claim(9, "a"), TARGETS, VALID, NOON)));
         assertThat(b.acts()).isEmpty();
     }
 
-    // --- what the giver's saga makes of it
+    // --- the end of the source's saga
 
     private static SagaState ended(boolean opened) {
         return released()
@@ -404,7 +404,7 @@ class HandOverFlowTest {
     }
 
     @Test
-    void whatWasOpenedIsTheReceiversClaim() {
+    void storesReceiversClaimAfterSuccessfulHandover() {
         OneMember b =
                 giving().hears(new GroupMessage.Opened("a", "files", OFFER)).at(3_000);
         b.ended("files-2", ended(true));
@@ -418,7 +418,7 @@ class HandOverFlowTest {
     }
 
     @Test
-    void whatWasNotOpenedIsClaimedAgainAboveWhatTheReceiverMayHaveClaimedAndServedOn() {
+    void resumesUnderHigherClaimAfterFailedHandover() {
         OneMember b = giving().hears(new GroupMessage.NotOpened("a", "files", OFFER, "no carrier"));
         b.ended("files-2", ended(false));
         assertThat(b.state.claim().generation()).isEqualTo(5);
@@ -426,12 +426,12 @@ class HandOverFlowTest {
         assertThat(b.events())
                 .anyMatch(e -> e instanceof GroupEvent.ClaimKnown c && c.why().equals("taken back"));
         assertThat(b.memory.handOver().permit()).isEqualTo(Claim.NONE);
-        assertThat(b.memory.givenUntil()).as("nothing was given").isZero();
+        assertThat(b.memory.givenUntil()).as("nothing was handed over").isZero();
         assertThat(b.acts(MemberEffect.Warn.class)).containsExactly(new MemberEffect.Warn("undo of files failed: why"));
         assertThat(b.opened().saga()).isEqualTo("files-5");
         assertThat(b.opened().order().kind()).isEqualTo(Kind.RESUME);
         assertThat(b.opened().order().by()).isEqualTo(new Requests.Operator(0, "agent", "why"));
-        assertThat(b.answered()).as("not before it serves").isEmpty();
+        assertThat(b.answered()).as("no answer until b serves").isEmpty();
 
         SagaState again = b.saga("files-5", Kind.RESUME, "b");
         OneMember served = b.ended("files-5", OneMember.over(again, Outcome.DONE, ""));
@@ -441,9 +441,9 @@ class HandOverFlowTest {
         assertThat(served.state.servingSaga()).contains("files-5");
     }
 
-    /** The other one knows that b was bound under its former claim, and takes over once that lease has run out. */
+    /** The peer knows that b was bound by a lease under its former claim, and takes over when that lease expires. */
     @Test
-    void whoWasBoundByALeaseIsSoUnderTheClaimByWhichItTakesTheGroupBack() {
+    void carriesLeaseOverToReclaimedGroup() {
         for (boolean bound : List.of(true, false)) {
             OneMember b =
                     giving().stored(n -> new GroupEvent.Defined(n, GROUP.withLease(Optional.of(new Lease(5))), NOON));
@@ -456,9 +456,9 @@ class HandOverFlowTest {
         }
     }
 
-    /** Another one that waited for that lease may have taken over, and written. */
+    /** A peer that waited for the lease may have taken over and written data. */
     @Test
-    void whoeverIsBoundByALeaseServesAgainOnceThatIsConfirmed() {
+    void resumesUnderLeaseOnlyAfterConfirmation() {
         OneMember b = giving(LEASED).stored(n -> new GroupEvent.Leased(n, B2, NOON));
         b.ended("files-2", ended(false));
         assertThat(b.orders()).isEmpty();
@@ -466,11 +466,11 @@ class HandOverFlowTest {
         b.hears(b.standsBy("a"));
         assertThat(b.opened().order().kind()).isEqualTo(Kind.RESUME);
         assertThat(b.opened().order().by()).isEqualTo(new Requests.Operator(0, "agent", "why"));
-        assertThat(b.answered()).as("not before it serves").isEmpty();
+        assertThat(b.answered()).as("no answer until b serves").isEmpty();
     }
 
     @Test
-    void whoeverIsBoundByALeaseAndHearsNobodySaysWhatItWaitsFor() {
+    void reportsMissingConfirmationUnderLease() {
         OneMember b = giving(LEASED).stored(n -> new GroupEvent.Leased(n, B2, NOON));
         b.ended("files-2", ended(false));
         assertThat(b.at(b.millis + 9_999).tick().answered()).isEmpty();
@@ -481,7 +481,7 @@ class HandOverFlowTest {
     }
 
     @Test
-    void whatAnotherHasClaimedMeanwhileIsNotTakenBack() {
+    void doesNotReclaimGroupClaimedByAnotherMember() {
         OneMember b = giving();
         b.hears(Sample.busy("c", claim(7, "c")));
         b.hears(new GroupMessage.NotOpened("a", "files", OFFER, "no"));
@@ -494,7 +494,7 @@ class HandOverFlowTest {
     }
 
     @Test
-    void afterABootNobodyServesOnHisOwnWord() {
+    void doesNotResumeUnconfirmedAfterReboot() {
         OneMember b = giving().booted("next");
         b.ended("files-2", ended(false));
         assertThat(b.orders()).isEmpty();
@@ -503,7 +503,7 @@ class HandOverFlowTest {
     }
 
     @Test
-    void anOfferThatWasNeverPermittedIsTakenBackToo() {
+    void reclaimsOfferThatWasNeverPermitted() {
         OneMember b = offering().at(5_000).tick();
         SagaState never = released()
                 .apply(new SagaEvent.HandOverEnded(4, false, "late", NOON))
@@ -513,9 +513,9 @@ class HandOverFlowTest {
         assertThat(b.opened().order().kind()).isEqualTo(Kind.RESUME);
     }
 
-    /** Whoever waits for the lease of a former claim may take over then, and is not outranked by what nobody voted for. */
+    /** A peer that waits for the former claim's lease may take over. A claim without votes must not outrank it. */
     @Test
-    void underALeaseAnOfferThatWasNeverPermittedGoesUnderTheFormerClaimAndAboveWhatItsVolumesMet() {
+    void needsVoteToReclaimUnpermittedOfferUnderLease() {
         OneMember b = offering(LEASED).stored(n -> new GroupEvent.Leased(n, B2, NOON));
         b.at(5_000).tick();
         SagaState never = released()
@@ -527,7 +527,7 @@ class HandOverFlowTest {
 
         b.on(new Input.Mirrors(List.of(Sample.metBy(OFFER))));
         b.hears(b.standsBy("a"));
-        assertThat(b.orders()).as("its volumes know of a higher claim").isEmpty();
+        assertThat(b.orders()).as("b's volumes record a higher claim").isEmpty();
         Claim above = new Claim(4, "b", GroupRules.offerId(B2.tag(), "b"));
         assertThat(b.proposed()).containsExactly(java.util.Map.entry("a", above));
         b.hears(new GroupMessage.Acknowledge("a", "files", above, above));
@@ -562,7 +562,7 @@ class HandOverFlowTest {
     private static final String LATE = "the handover permit reached a too late or was a duplicate";
 
     @Test
-    void whoStandsByAsksAndPreparesAndServesUnderThePermitUntilItRunsOut() {
+    void requestsPermitPreparesAndOpensWithinItsValidity() {
         OneMember a = offered(a());
         String nonce = nonce(a);
         assertThat(a.sent())
@@ -585,7 +585,7 @@ class HandOverFlowTest {
         assertThat(open.kind()).isEqualTo(Kind.HAND_OVER);
         assertThat(open.claim()).isEqualTo(OFFER);
         assertThat(open.by()).isEqualTo(new Requests.Operator(0, "undo from b", ""));
-        assertThat(open.openUntil()).as("counted from its asking").isEqualTo(OptionalLong.of(16_000_000_000L));
+        assertThat(open.openUntil()).as("counted from the permit request").isEqualTo(OptionalLong.of(16_000_000_000L));
         assertThat(((Resource.MirroredVolume) open.plan()
                                 .step("storage.mirror.tank")
                                 .orElseThrow()
@@ -595,12 +595,12 @@ class HandOverFlowTest {
 
         a.hears(permitFor(nonce));
         assertThat(a.acts())
-                .as("a copy, while it is being used")
+                .as("a duplicate of the permit in use")
                 .containsExactly(new MemberEffect.Saga("files-3", new SagaRequest.MayOpen(16_000_000_000L)));
     }
 
     @Test
-    void whileItWorksItAsksForMoreTimeAndNoLonger() {
+    void requestsPermitExtensionOnlyWhileSagaRuns() {
         OneMember a = offered(a());
         a.at(2_000).hears(permitFor(nonce(a)));
         assertThat(a.at(5_999).tick().sent()).isEmpty();
@@ -610,18 +610,18 @@ class HandOverFlowTest {
                 .containsExactly(new MemberEffect.Send("b", new GroupMessage.AskPermit("a", "files", OFFER, more)));
         a.at(20_000).hears(permitFor(more));
         assertThat(a.acts())
-                .as("counted from its asking")
+                .as("counted from the permit request")
                 .containsExactly(new MemberEffect.Saga("files-3", new SagaRequest.MayOpen(21_000_000_000L)));
 
         a.ended("files-3", OneMember.over(a.saga("files-3", Kind.HAND_OVER, "b"), Outcome.DONE, ""));
         assertThat(a.at(40_000).tick().sent()).noneMatch(s -> s.message() instanceof GroupMessage.AskPermit);
         a.hears(permitFor(more));
-        assertThat(a.orders()).as("a copy that comes late").isEmpty();
+        assertThat(a.orders()).as("a late duplicate").isEmpty();
     }
 
-    /** Who was told that it passes only while it is confirmed may take over once it is not. */
+    /** A peer that was told that the lease binds this appliance may take over when the lease expires. */
     @Test
-    void underALeaseMoreTimeIsTimeToPassUnconfirmedOnlyForWhoWasNotConfirmedYet() {
+    void doesNotExtendUnconfirmedTrafficAfterPermitExpires() {
         OneMember a = offered(OneMember.of("a", LEASED, B2).at(1_000));
         a.at(3_000).hears(permitFor(nonce(a)));
         a.at(6_000).tick();
@@ -633,7 +633,7 @@ class HandOverFlowTest {
     }
 
     @Test
-    void underALeaseItPassesUnconfirmedForAsLongAsThePermitLastsAndNotAfterARestart() {
+    void passesTrafficUnconfirmedUntilPermitExpiresOrRestart() {
         OneMember a = offered(OneMember.of("a", LEASED, B2).at(1_000));
         a.at(3_000).hears(permitFor(nonce(a)));
         assertThat(a.events()).contains(new GroupEvent.Leased(4, OFFER, a.wall()));
@@ -648,9 +648,9 @@ class HandOverFlowTest {
                 .isEmpty();
     }
 
-    /** While it is proved here that b is dead, b's operator gives the group back. */
+    /** While a probes b for a failover, b's operator hands the group back. */
     @Test
-    void howAHandOverEndsIsNoAnswerToAFailoverThatIsBeingProvedMeanwhile() {
+    void doesNotAnswerPendingFailoverWithHandoverResult() {
         OneMember never = offered(a().wants(OneMember.failover()));
         never.hears(permitFor(nonce(never))).on(new Input.SagaNeverOpened("files-3"));
         assertThat(never.answered()).isEmpty();
@@ -664,14 +664,14 @@ class HandOverFlowTest {
     }
 
     @Test
-    void aPermitThatIsLateForeignOrForgottenIsRefusedForEver() {
+    void permanentlyRefusesLateMismatchedOrForgottenPermit() {
         OneMember late = offered(a());
         String nonce = nonce(late);
         late.at(16_000).hears(permitFor(nonce));
         assertThat(late.sent()).containsExactly(refused(OFFER, LATE));
         assertThat(late.state.claim()).isEqualTo(B2);
         late.at(1_500).hears(permitFor(nonce));
-        assertThat(late.sent()).as("no copy is taken later").containsExactly(refused(OFFER, LATE));
+        assertThat(late.sent()).as("a later duplicate is refused too").containsExactly(refused(OFFER, LATE));
 
         OneMember foreign = offered(a()).hears(permitFor("another"));
         assertThat(foreign.sent()).containsExactly(refused(OFFER, LATE));
@@ -680,7 +680,7 @@ class HandOverFlowTest {
         other.hears(new GroupMessage.Permit("b", "files", claim(4, "a"), its, GROUP, TARGETS, VALID));
         assertThat(other.sent()).containsExactly(refused(claim(4, "a"), LATE));
         assertThat(other.hears(permitFor(its)).opened().saga())
-                .as("what it did ask for still holds")
+                .as("the requested permit is still valid")
                 .isEqualTo("files-3");
 
         OneMember restarted = offered(a());
@@ -689,7 +689,7 @@ class HandOverFlowTest {
     }
 
     @Test
-    void whoDoesNotStandByOrKnowsOfAHigherClaimTakesNothing() {
+    void refusesHandoverUnlessStandbyWithLowerClaim() {
         String busy = "a is not a standby";
         assertThat(offered(OneMember.serving("a", GROUP, A1)).sent()).containsExactly(refused(OFFER, busy));
         assertThat(a().hears(new GroupMessage.OfferPermit("b", "files", claim(3, "c")))
@@ -698,7 +698,7 @@ class HandOverFlowTest {
         assertThat(offered(OneMember.of("a", GROUP, claim(4, "b"))).sent()).containsExactly(refused(OFFER, busy));
         assertThat(offered(OneMember.of("a", GROUP, claim(3, "b"))).sent()).containsExactly(refused(OFFER, busy));
         assertThat(offered(OneMember.of("a", GROUP, OFFER)).sent())
-                .as("it was taken already: only its outcome is told")
+                .as("already accepted: only the outcome is sent")
                 .isEmpty();
         assertThat(offered(OneMember.serving("a", GROUP, claim(4, "a"))).sent()).isEmpty();
 
@@ -716,7 +716,7 @@ class HandOverFlowTest {
     }
 
     @Test
-    void aNewerDefinitionComesWithThePermit() {
+    void storesNewerDefinitionFromPermit() {
         GroupDefinition newer = GROUP.withShares(List.of(Sample.smb("docs", 1)));
         OneMember a = offered(a());
         a.hears(new GroupMessage.Permit("b", "files", OFFER, nonce(a), newer, TARGETS, VALID));
@@ -725,7 +725,7 @@ class HandOverFlowTest {
         OneMember unknown = new OneMember("a");
         offered(unknown);
         assertThat(unknown.sent()).hasSize(1);
-        assertThat(unknown.orders()).as("there is nothing to prepare by").isEmpty();
+        assertThat(unknown.orders()).as("no definition to prepare from").isEmpty();
     }
 
     private static OneMember receiving() {
@@ -734,7 +734,7 @@ class HandOverFlowTest {
     }
 
     @Test
-    void theGiverIsToldTheOutcome() {
+    void reportsOutcomeToSource() {
         OneMember a = receiving();
         SagaState saga = a.saga("files-3", Kind.HAND_OVER, "b");
         a.ended("files-3", OneMember.over(saga, Outcome.DONE, ""));
@@ -745,7 +745,7 @@ class HandOverFlowTest {
         failed.ended("files-3", OneMember.over(saga, Outcome.UNDONE, "no carrier"));
         assertThat(failed.sent()).containsExactly(refused(OFFER, "no carrier"));
         assertThat(failed.state.claim().generation()).isEqualTo(4);
-        assertThat(failed.state.claim().appliance()).as("given back").isEqualTo("b");
+        assertThat(failed.state.claim().appliance()).as("the claim is returned").isEqualTo("b");
 
         OneMember stuck = receiving();
         stuck.ended("files-3", OneMember.over(saga, Outcome.NEEDS_ATTENTION, ""));
@@ -755,19 +755,19 @@ class HandOverFlowTest {
         OneMember lost = receiving().booted("next");
         lost.ended("files-3", OneMember.over(open, Outcome.UNDONE, "booted"));
         assertThat(lost.sent())
-                .as("clients may have written: it holds the group, though nothing is left of it")
+                .as("clients may have written, so a keeps the claim after the reboot")
                 .containsExactly(new MemberEffect.Send("b", new GroupMessage.Opened("a", "files", OFFER)));
         assertThat(lost.state.claim()).isEqualTo(OFFER);
 
         OneMember restarted = receiving().restarted();
         restarted.ended("files-3", OneMember.over(saga, Outcome.DONE, ""));
         assertThat(restarted.sent())
-                .as("also by an agent that was restarted: the plan says from whom")
+                .as("also after an agent restart: the plan names the source")
                 .containsExactly(new MemberEffect.Send("b", new GroupMessage.Opened("a", "files", OFFER)));
     }
 
     @Test
-    void theUndoOfWhatWasHandedOverIsNoOutcomeOfThatHandOver() {
+    void doesNotReportLaterUndoAsHandoverOutcome() {
         OneMember a = OneMember.serving("a", GROUP, claim(3, "a"))
                 .stored(n -> new GroupEvent.OperationReopened(n, "files-3", "undo", NOON));
         SagaState undone = a.saga("files-3", Kind.HAND_OVER, "b")

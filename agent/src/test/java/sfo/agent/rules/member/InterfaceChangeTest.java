@@ -136,7 +136,7 @@ class InterfaceChangeTest {
     }
 
     @Test
-    void silentStandbyRefusesTheChange() {
+    void refusesChangeWhenStandbyIsSilent() {
         request();
         on(MemberRules.MEMBERS_ANSWER.toMillis(), new Input.Tick());
         assertThat(answer(last).reasons()).extracting(Reason::code).containsExactly("MEMBER-SILENT");
@@ -145,7 +145,7 @@ class InterfaceChangeTest {
     }
 
     @Test
-    void afterARestartTheDefinitionFollowsTheSaga() {
+    void restoresDefinitionFromSagaAfterRestart() {
         request();
         on(10, serves(BEFORE));
         assertThat(defined()).as("while the change is running").containsExactly(OLD, NEW);
@@ -163,7 +163,7 @@ class InterfaceChangeTest {
     }
 
     @Test
-    void interfaceClosesFirstGetsItsLeaseAgainAndOpensLast() {
+    void closesInterfaceFirstRenewsLeaseAndOpensLast() {
         GroupDefinition leased = BEFORE.withLease(Optional.of(new Lease(5)));
         InterfaceRestart restart = InterfaceRestart.between(plan(leased), plan(readdressed(leased)));
         assertThat(restart.close()).extracting(Step::id).containsExactly("open.fo0");
@@ -180,7 +180,7 @@ class InterfaceChangeTest {
     }
 
     @Test
-    void standbysNicAndTheOtherSlotInterruptNobody() {
+    void restartsOnlyInterfacesChangedOnThisAppliance() {
         GroupDefinition two =
                 BEFORE.withInterfaces(List.of(Sample.slot("fo0", OLD), Sample.slot("fo1", "10.77.0.110/24")));
         Map<String, Nic> nics = Map.of("a", new Nic("eth0", Nic.Use.SHARED), "b", new Nic("eth7", Nic.Use.SPARE));

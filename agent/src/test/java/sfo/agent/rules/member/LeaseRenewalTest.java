@@ -22,7 +22,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
 
-/** The holder's side and the survivor's, one decision at a time. */
+/** Lease rules on the active appliance and on the survivor, one decision at a time. */
 @Timeout(20)
 class LeaseRenewalTest {
     private static final Instant NOON = Instant.parse("2026-05-04T12:00:00Z");
@@ -86,7 +86,7 @@ class LeaseRenewalTest {
     }
 
     @Test
-    void untilItIsFirstConfirmedAHolderPassesByItsOwnWordAndThenByThatOfTheOtherAlone() {
+    void renewsOwnLeaseOnlyUntilFirstConfirmation() {
         GroupState state = serving(leased());
         Decision alone = MemberRules.on(A, state, Memory.fresh(0), at(1_000), new Input.Tick());
         assertThat(passes(alone)).extracting(MemberEffect.PassUntil::nanos).containsExactly(6_000_000_000L);
@@ -104,12 +104,12 @@ class LeaseRenewalTest {
         assertThat(MemberRules.waitsFor(A, bound, tick.memory(), 7_000_000_000L))
                 .contains("paused");
         assertThat(passes(MemberRules.on(A, bound, Memory.fresh(0), at(9_000), new Input.Tick())))
-                .as("its agent started again")
+                .as("after an agent restart")
                 .isEmpty();
     }
 
     @Test
-    void withoutALeaseNothingIsDone() {
+    void doesNothingWithoutLease() {
         GroupState state = serving(knows(Optional.empty()));
         Decision heard = MemberRules.on(A, state, Memory.fresh(0), at(100), beat("b", A1, Map.of("a", "run:0"), false));
         assertThat(passes(heard)).isEmpty();
@@ -127,7 +127,7 @@ class LeaseRenewalTest {
         return MemberRules.on(B, state, memory, at(millis), assessed(state, failover()));
     }
 
-    /** Nothing else stands in the way. */
+    /** An assessment with no blocking reasons. */
     private static Input assessed(GroupState state, OperatorRequest what) {
         Assessment dead = new Assessment(state.definition().orElseThrow(), "a", List.of(), Optional.empty());
         return new Input.Assessed("w", what, Optional.of(dead), "");
@@ -140,7 +140,7 @@ class LeaseRenewalTest {
     }
 
     @Test
-    void aFailoverWaitsUntilTheLeaseMustHaveRunOut() {
+    void delaysFailoverUntilLeaseHasExpired() {
         Decision heard = MemberRules.on(B, leased(), Memory.fresh(0), at(10_000), beat("a", A1, Map.of(), true));
         GroupState state = after(leased(), heard);
         assertThat(state.leased()).isEqualTo(A1);
@@ -155,7 +155,7 @@ class LeaseRenewalTest {
     }
 
     @Test
-    void nobodyTakesOverFromAHolderThatMayNotBeBound() {
+    void refusesFailoverWhenLeaseStateIsUnknown() {
         Decision heard = MemberRules.on(B, leased(), Memory.fresh(0), at(10_000), beat("a", A1, Map.of(), false));
         Decision begun = MemberRules.on(B, leased(), heard.memory(), at(20_000), new Input.Wanted("w", failover()));
         Decision refused = assessed(leased(), begun.memory(), 20_500);
@@ -166,7 +166,7 @@ class LeaseRenewalTest {
                 .orElseThrow();
         assertThat(answer.reasons()).extracting(Reason::code).containsExactly("LEASE-UNKNOWN");
         assertThat(claims(refused)).isFalse();
-        // and is told so before
+        // a check reports the same reason
         assertThat(checked(leased())).extracting(Reason::code).containsExactly("LEASE-UNKNOWN");
         Decision bound = MemberRules.on(B, leased(), Memory.fresh(0), at(10_000), beat("a", A1, Map.of(), true));
         assertThat(checked(after(leased(), bound))).isEmpty();
@@ -181,7 +181,7 @@ class LeaseRenewalTest {
     }
 
     @Test
-    void ofThreeTheVotesAreAskedForAgainWhileAnotherStillWaits() {
+    void repeatsProposalWhileVoterWaitsForLease() {
         GroupDefinition two = Sample.group();
         GroupDefinition three = new GroupDefinition(
                 "files",
@@ -201,13 +201,13 @@ class LeaseRenewalTest {
         Decision votes = MemberRules.on(B, state, waits.memory(), at(6_500), new Input.Tick());
         Decision again = MemberRules.on(B, state, votes.memory(), at(7_500), new Input.Tick());
         assertThat(again.acts())
-                .as("asked again, and not given up")
+                .as("the proposal is repeated, not abandoned")
                 .anyMatch(act -> act instanceof MemberEffect.Send s && s.message() instanceof GroupMessage.Propose)
                 .noneMatch(MemberEffect.Reply.class::isInstance);
     }
 
     @Test
-    void whoConfirmedAMomentAgoAcknowledgesNoOtherClaim() {
+    void withholdsVoteUntilConfirmedLeaseExpires() {
         Decision heard = MemberRules.on(B, leased(), Memory.fresh(0), at(10_000), beat("a", A1, Map.of(), true));
         GroupState state = after(leased(), heard);
         Input proposal = new Input.Heard(new GroupMessage.Propose("c", "files", Sample.claim(2, "c")));
@@ -219,9 +219,9 @@ class LeaseRenewalTest {
         assertThat(after(state, late).claim()).isEqualTo(Sample.claim(2, "c"));
     }
 
-    /** Of five that confirm a, c has just heard it; d has not for long, votes for b, and says so before b asks c. */
+    /** Of five members, c has just confirmed a. Member d has not, votes for b, and reports that before b asks c. */
     @Test
-    void aClaimThatIsKnownFromAnothersVoteIsNoVoteBeforeTheLeaseConfirmedHereHasRunOut() {
+    void withholdsVoteForRelayedClaimUntilLeaseExpires() {
         GroupDefinition five = Sample.members("a", "b", "c", "d", "e").withLease(Optional.of(new Lease(5)));
         Claim b2 = Sample.claim(2, "b");
         OneMember c = OneMember.of("c", five, A1).at(10_000).on(beat("a", A1, Map.of(), true));
@@ -237,9 +237,9 @@ class LeaseRenewalTest {
                 .contains(new MemberEffect.Send("b", new GroupMessage.Acknowledge("c", "files", b2, b2)));
     }
 
-    /** With two heartbeats of one voter two would pass. */
+    /** Otherwise two heartbeats from one voter could keep two leases valid. */
     @Test
-    void whoConfirmedOneHolderAMomentAgoConfirmsNoOtherAndYetVotesForThatOneAtOnce() {
+    void confirmsNoOtherApplianceDuringLeaseButVotesForItsOwner() {
         GroupDefinition five = Sample.members("a", "b", "c", "d", "e").withLease(Optional.of(new Lease(5)));
         Claim b2 = Sample.claim(2, "b");
         OneMember c = OneMember.of("c", five, A1).at(10_000).on(beat("a", A1, Map.of(), true));
@@ -255,13 +255,13 @@ class LeaseRenewalTest {
         assertThat(again.at(11_000)
                         .hears(new GroupMessage.Propose("a", "files", a3))
                         .acts(MemberEffect.Send.class))
-                .as("nobody waits for the lease of whoever asks")
+                .as("the candidate's own lease is not waited for")
                 .contains(new MemberEffect.Send("a", new GroupMessage.Acknowledge("c", "files", a3, a3)));
     }
 
-    /** It would wait for the lease of one that lives. */
+    /** Otherwise b would wait for the lease of a live appliance. */
     @Test
-    void whoWaitsForALeaseIsToldThatAnotherTookOver() {
+    void abortsLeaseWaitWhenAnotherMemberTakesOver() {
         GroupDefinition three = Sample.members("a", "b", "c").withLease(Optional.of(new Lease(5)));
         OneMember b = OneMember.of("b", three, A1).at(10_000).on(beat("a", A1, Map.of(), true));
         b.at(11_000).wants(OneMember.failover()).proved(OneMember.failover(), "a");
@@ -272,9 +272,9 @@ class LeaseRenewalTest {
         assertThat(b.answer().text()).contains("another claim came first: " + c2.tag());
     }
 
-    /** What it knows of is in its journal; when it confirmed that last is not. */
+    /** The journal stores the claim, but not the time of the last confirmation. */
     @Test
-    void whoWasStartedAgainWaitsForAHolderAsIfItHadJustConfirmedIt() {
+    void waitsFullLeaseAfterAgentRestart() {
         GroupDefinition five = Sample.members("a", "b", "c", "d", "e").withLease(Optional.of(new Lease(5)));
         OneMember c = OneMember.of("c", five, A1).at(10_000).restarted().on(new Input.JournalRead());
         c.at(11_000).on(beat("b", Sample.claim(2, "b"), Map.of(), false));
@@ -282,18 +282,18 @@ class LeaseRenewalTest {
         assertThat(c.at(17_250).tick().beat("b").abstains()).isFalse();
     }
 
-    /** It learnt of the higher claim while it closes: its vote would let that open beside it. */
+    /** Its vote would let the new active appliance open while this one is still closing. */
     @Test
-    void whoIsStillOnItsWayToReleaseWhatItServedDoesNotVote() {
+    void withholdsVoteWhileReleasingGroup() {
         GroupDefinition five = Sample.members("a", "b", "c", "d", "e");
         Claim b2 = Sample.claim(2, "b");
         OneMember a = OneMember.serving("a", five, A1).at(1_000).on(beat("d", b2, Map.of(), false));
-        assertThat(a.state.openOperation()).as("it releases").isPresent();
+        assertThat(a.state.openOperation()).as("a is releasing the group").isPresent();
         assertThat(a.hears(new GroupMessage.Propose("b", "files", b2)).acts(MemberEffect.Send.class))
                 .contains(new MemberEffect.Send("b", new GroupMessage.Acknowledge("a", "files", b2, Claim.NONE)));
     }
 
-    // --- the holder
+    // --- the active appliance
 
     private static final GroupDefinition LEASED = Sample.group().withLease(Optional.of(new Lease(5)));
 
@@ -301,7 +301,7 @@ class LeaseRenewalTest {
         return OneMember.serving("a", LEASED, A1).stored(n -> new GroupEvent.Leased(n, A1, NOON));
     }
 
-    /** b has heard the heartbeat that a sent at {@code millis}. */
+    /** A heartbeat from b that confirms the one a sent at {@code millis}. */
     private static Beat heardAt(long millis) {
         return new Beat(
                 "b",
@@ -325,23 +325,23 @@ class LeaseRenewalTest {
     }
 
     @Test
-    void aBoundHolderPassesOnlyFromAConfirmationOnAndForAsLongAsThatLasts() {
+    void passesTrafficOnlyWhileConfirmationIsValid() {
         OneMember a = holder();
-        assertThat(until(a.at(1_000).tick())).as("by its own word no more").isEmpty();
+        assertThat(until(a.at(1_000).tick())).as("no renewal without a confirmation").isEmpty();
         a.at(1_500).hears(heardAt(1_000));
         assertThat(a.acts(MemberEffect.PassUntil.class))
                 .containsExactly(new MemberEffect.PassUntil(LEASED, 6_000_000_000L));
-        assertThat(until(a.hears(heardAt(1_400)))).as("not worth a process").isEmpty();
+        assertThat(until(a.hears(heardAt(1_400)))).as("too small an extension to start a process").isEmpty();
         assertThat(until(a.hears(heardAt(1_401)))).containsExactly(6_401L);
         OneMember late = holder();
         assertThat(until(late.at(6_000).hears(heardAt(1_000))))
-                .as("that has run out already")
+                .as("the confirmation has already expired")
                 .isEmpty();
         assertThat(until(late.at(5_999).hears(heardAt(1_000)))).containsExactly(6_000L);
     }
 
     @Test
-    void nothingPassesWhereNothingIsServedOrAnotherHoldsOrTwoDo() {
+    void doesNotRenewLeaseWhenIdleSupersededOrInConflict() {
         OneMember idle = OneMember.of("a", LEASED, A1);
         assertThat(until(idle.at(1_500).hears(heardAt(1_000)))).isEmpty();
         assertThat(idle.memory.passUntil()).isEqualTo(1_500_000_000L);
@@ -349,7 +349,7 @@ class LeaseRenewalTest {
         OneMember begins = OneMember.of("a", LEASED, A1)
                 .stored(n -> new GroupEvent.OperationOpened(n, "files-1", Optional.empty(), NOON));
         assertThat(until(begins.at(1_500).hears(heardAt(1_000))))
-                .as("what it is about to serve")
+                .as("renewed while the group starts")
                 .containsExactly(6_000L);
 
         OneMember superseded = holder().stored(n -> new GroupEvent.ClaimKnown(n, Sample.claim(2, "b"), "", NOON));
@@ -359,14 +359,14 @@ class LeaseRenewalTest {
         OneMember conflict = holder().at(1_500).hears(heardAt(1_000));
         conflict.stored(n -> new GroupEvent.ConflictFound(n, Sample.claim(1, "b"), NOON));
         assertThat(until(conflict.at(3_500).hears(heardAt(3_000)))).isEmpty();
-        assertThat(conflict.memory.passUntil()).as("what was granted runs out").isEqualTo(6_000_000_000L);
+        assertThat(conflict.memory.passUntil()).as("the granted lease runs out").isEqualTo(6_000_000_000L);
 
         OneMember gone = holder().stored(n -> new GroupEvent.Destroyed(n, NOON));
         assertThat(until(gone.at(1_500).tick())).isEmpty();
     }
 
     @Test
-    void whoIsFirstConfirmedStoresThatItIsBoundAndTellsIt() {
+    void storesAndAnnouncesLeaseOnFirstConfirmation() {
         OneMember a = OneMember.serving("a", LEASED, A1);
         a.at(100).tick();
         assertThat(a.beat("b").leased()).isFalse();
@@ -374,18 +374,18 @@ class LeaseRenewalTest {
         a.at(1_500).hears(heardAt(1_000));
         assertThat(a.events()).containsExactly(new GroupEvent.Leased(6, A1, a.wall()));
         assertThat(a.at(2_000).tick().beat("b").leased()).isTrue();
-        assertThat(a.hears(heardAt(1_900)).events()).as("once").isEmpty();
+        assertThat(a.hears(heardAt(1_900)).events()).as("stored once").isEmpty();
         assertThat(OneMember.of("a", LEASED, A1)
                         .stored(n -> new GroupEvent.Leased(n, A1, NOON))
                         .tick()
                         .beat("b")
                         .leased())
-                .as("it serves nothing")
+                .as("a is not serving")
                 .isFalse();
     }
 
     @Test
-    void whoIsGivenAClaimByOthersIsBoundByItAtOnceAndWhoHearsOfAnothersIsNot() {
+    void bindsOnlyOwnerOfReturnedClaimToLease() {
         Claim given = Claim.givenBack(3, "a", "x");
         OneMember a = OneMember.of("a", LEASED, A1);
         a.hears(new GroupMessage.Definition("b", "files", LEASED, given));
@@ -399,7 +399,7 @@ class LeaseRenewalTest {
     }
 
     @Test
-    void thatAHolderIsBoundIsLearntFromItsOwnClaimAlone() {
+    void learnsLeaseOnlyFromHeartbeatWithCurrentClaim() {
         OneMember b = OneMember.of("b", LEASED, Sample.claim(2, "a"));
         b.on(beat("a", A1, Map.of(), true));
         assertThat(b.state.leased()).as("of an earlier claim").isEqualTo(Claim.NONE);
@@ -408,7 +408,7 @@ class LeaseRenewalTest {
     }
 
     @Test
-    void onlyAPausedHolderSaysSo() {
+    void reportsPauseOnlyWhenOwnLeaseHasExpired() {
         OneMember a = holder().at(1_500).hears(heardAt(1_000));
         assertThat(a.at(5_999).waitsFor()).isEmpty();
         assertThat(a.at(6_000).waitsFor()).startsWith("paused").contains("lease has expired", "sfo members");
@@ -418,7 +418,7 @@ class LeaseRenewalTest {
     }
 
     @Test
-    void aHolderOfWhichNobodyKnowsThatItIsBoundIsNamedWithWhatToDo() {
+    void suggestsOverrideWhenLeaseStateIsUnknown() {
         OneMember b = OneMember.of("b", LEASED, A1).at(60_000).wants(OneMember.failover());
         b.proved(OneMember.failover(), "a");
         assertThat(b.answer().reasons())
@@ -427,7 +427,7 @@ class LeaseRenewalTest {
     }
 
     @Test
-    void theTimeToWaitCountsFromTheHoldersOwnWordAndFromNobodyElses() {
+    void countsLeaseWaitFromActiveAppliancesHeartbeatOnly() {
         OneMember b = OneMember.of("b", Sample.members("a", "b", "c").withLease(Optional.of(new Lease(5))), A1)
                 .stored(n -> new GroupEvent.Leased(n, A1, NOON));
         b.at(1_000).on(beat("a", A1, Map.of(), true));

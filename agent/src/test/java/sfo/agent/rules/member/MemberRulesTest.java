@@ -28,7 +28,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.plan.Plan;
 
-/** One decision at a time; whole stories are the simulation's. */
+/** Tests single decisions. The simulation covers whole scenarios. */
 @Timeout(20)
 class MemberRulesTest {
     private static final Instant NOON = Instant.parse("2026-05-04T12:00:00Z");
@@ -73,7 +73,7 @@ class MemberRulesTest {
     }
 
     @Test
-    void theNamedHolderTakesOverFromNobodyItResumes() {
+    void refusesFailoverOnClaimOwnerAndSuggestsResume() {
         Decision decision = decide(heldBy(Sample.claim(1, "b")), Memory.fresh(0), 0, new Input.Wanted("w", failover()));
         assertThat(answer(decision).exit()).isEqualTo(ExitCode.REFUSED);
         assertThat(answer(decision).reasons()).extracting(Reason::code).containsExactly("HELD-HERE");
@@ -83,7 +83,7 @@ class MemberRulesTest {
     }
 
     @Test
-    void oneOperationAtATime() {
+    void runsOneOperationAtATime() {
         Decision first = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Wanted("w1", failover()));
         assertThat(first.acts()).anyMatch(act -> act instanceof MemberEffect.Assess a && a.prove());
         Decision second = decide(heldBy(A1), first.memory(), 10, new Input.Wanted("w2", failover()));
@@ -92,7 +92,7 @@ class MemberRulesTest {
     }
 
     @Test
-    void aSignOfLifeWhileItIsProvedDeadRefuses() {
+    void refusesFailoverWhenPeerRespondsDuringProbe() {
         Decision begun = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Wanted("w", failover()));
         Decision heard = decide(heldBy(A1), begun.memory(), 100, new Input.Heard(beat(A1)));
         Assessment dead = new Assessment(Sample.group(), "a", List.of(), Optional.empty());
@@ -110,7 +110,7 @@ class MemberRulesTest {
     }
 
     @Test
-    void theProofOfAFailoverIsKeptForTheNextOne() {
+    void storesDeathProvedByFailover() {
         Decision begun = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Wanted("w", failover()));
         Assessment dead =
                 new Assessment(Sample.group(), "a", List.of(), Optional.of(new DossierView("a", "DEAD", List.of())));
@@ -120,7 +120,7 @@ class MemberRulesTest {
     }
 
     @Test
-    void aLookThatFailsRefuses() {
+    void refusesFailoverWhenAssessmentFails() {
         Decision begun = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Wanted("w", failover()));
         Decision failed = decide(
                 heldBy(A1), begun.memory(), 900, new Input.Assessed("w", failover(), Optional.empty(), "ip hangs"));
@@ -130,19 +130,19 @@ class MemberRulesTest {
     }
 
     @Test
-    void aReplicaThatLosesItsPrimaryLooksAtOnceWhetherThatIsDead() {
+    void probesImmediatelyWhenReplicaLosesPrimary() {
         MirrorState lost =
                 new MirrorState("files", "tank", Role.SECONDARY, A1, Sync.LOST, Optional.of(NOON), 0, "link", "");
         Decision decision = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Mirrors(List.of(lost)));
         assertThat(decision.acts()).contains(new MemberEffect.LookAt(Sample.group(), "a"));
         assertThat(decide(heldBy(A1), decision.memory(), 10, new Input.Mirrors(List.of(lost)))
                         .acts())
-                .as("once")
+                .as("probed once")
                 .noneMatch(MemberEffect.LookAt.class::isInstance);
     }
 
     @Test
-    void theFirstProofOfADeathCountsAndASignOfLifeAfterItNone() {
+    void storesFirstProofOfDeathUnlessPeerRespondedAfterIt() {
         Decision dead = decide(heldBy(A1), Memory.fresh(0), 500, new Input.LookedAt("a", true, NOON));
         assertThat(dead.events()).containsExactly(new GroupEvent.LookedAt(3, "a", true, NOON));
         GroupState known = heldBy(A1).apply(dead.events().get(0));
@@ -153,12 +153,12 @@ class MemberRulesTest {
         Decision late = decide(heldBy(A1), heard.memory(), 500, new Input.LookedAt("a", true, NOON));
         assertThat(late.events()).isEmpty();
         assertThat(late.acts())
-                .as("its last word may have come late: it is looked at again")
+                .as("the last heartbeat may have been delayed, so the probe is repeated")
                 .contains(new MemberEffect.ExpectWord("a", 1_300));
     }
 
     @Test
-    void thatADeadOneCameBackIsStoredOnce() {
+    void storesReturnOfDeadPeerOnce() {
         GroupState dead = heldBy(A1).apply(new GroupEvent.LookedAt(3, "a", true, NOON));
         Decision back = decide(dead, Memory.fresh(0), 60_000, new Input.Heard(beat(A1)));
         assertThat(back.events()).containsExactly(new GroupEvent.LookedAt(4, "a", false, NOON.plusSeconds(60)));
@@ -168,7 +168,7 @@ class MemberRulesTest {
     }
 
     @Test
-    void whoFellSilentIsHeardNoMore() {
+    void dropsHeartbeatOfSilentPeer() {
         Decision heard = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Heard(beat(A1)));
         long silent = MemberRules.SILENT.plus(Duration.ofMillis(1)).toMillis();
         Decision tick = decide(heldBy(A1), heard.memory(), silent, new Input.Tick());
@@ -177,7 +177,7 @@ class MemberRulesTest {
     }
 
     @Test
-    void aHolderThatMissesAHeartbeatIsLookedAtUntilItIsHeardOrDead() {
+    void probesSilentActiveApplianceUntilItRespondsOrIsDead() {
         Decision heard = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Heard(beat(A1)));
         assertThat(heard.acts()).anyMatch(MemberEffect.ExpectWord.class::isInstance);
         Decision missed = decide(heldBy(A1), heard.memory(), 1_300, new Input.NoWord("a"));
@@ -188,7 +188,7 @@ class MemberRulesTest {
         Decision dead = decide(heldBy(A1), missed.memory(), 1_800, new Input.LookedAt("a", true, began));
         assertThat(dead.events()).containsExactly(new GroupEvent.LookedAt(3, "a", true, began));
         assertThat(dead.acts())
-                .as("if it only hears nothing, it has not given itself away yet")
+                .as("a may still be alive but unable to receive")
                 .contains(new MemberEffect.ExpectWord("a", 1_300));
         Decision later =
                 decide(heldBy(A1), missed.memory(), 10_400, new Input.LookedAt("a", true, NOON.plusSeconds(10)));
@@ -196,13 +196,13 @@ class MemberRulesTest {
     }
 
     @Test
-    void aHolderIsExpectedToSpeakFromTheMomentThatItsClaimIsKnown() {
+    void expectsHeartbeatAsSoonAsClaimIsKnown() {
         Decision heard = decide(heldBy(Sample.claim(1, "b")), Memory.fresh(0), 0, new Input.Heard(beat(A2)));
         assertThat(heard.acts()).contains(new MemberEffect.ExpectWord("a", 1_300));
     }
 
     @Test
-    void anUndoWaitsWhileHomeKeepsWhatItHasAloneAndNoLongerThanThatMoves() {
+    void waitsForHomesSplitBrainCopyOnlyWhileItProgresses() {
         Claim mine = Sample.claim(2, "b");
         GroupState serving = heldBy(mine).apply(new GroupEvent.Serving(3, "files-1", "boot", NOON));
         Requests.Undo request = new Requests.Undo("files", true, false);
@@ -214,7 +214,7 @@ class MemberRulesTest {
         memory = decide(serving, memory, 0, home(mine, 0)).memory();
         memory = decide(serving, memory, 0, new Input.Wanted("w", undo)).memory();
         Decision tick = decide(serving, memory, 0, new Input.Tick());
-        // nothing is copied any more after a minute
+        // the copy stalls after a minute
         for (int seconds = 1; answers(tick) == 0 && seconds < 100; seconds++) {
             memory = decide(serving, tick.memory(), seconds * 1_000L, home(mine, Math.min(seconds, 60)))
                     .memory();
@@ -226,7 +226,7 @@ class MemberRulesTest {
     }
 
     @Test
-    void aHolderLooksAtWhatItServesAndSoonAgainWhenSomethingIsWrong() {
+    void probesResourcesAndRepeatsSoonerAfterFailure() {
         GroupState serving = heldBy(MINE).apply(new GroupEvent.Serving(3, "files-2", "boot", NOON));
         MemberEffect look = new MemberEffect.Saga("files-2", new SagaRequest.Look());
         Decision early = decide(serving, Memory.fresh(0), 4_900, new Input.Tick());
@@ -237,7 +237,7 @@ class MemberRulesTest {
                 .doesNotContain(look);
         assertThat(decide(heldBy(MINE), early.memory(), 40_000, new Input.Tick())
                         .acts())
-                .as("what it does not serve")
+                .as("not probed while not serving")
                 .doesNotContain(look);
 
         Decision broken = decide(
@@ -261,7 +261,7 @@ class MemberRulesTest {
     }
 
     @Test
-    void whatIsServedBadlyIsTakenDownAndServedAgainOnAnOperatorsWordAlone() {
+    void restartsOnlyBrokenGroupOnResume() {
         GroupState serving = heldBy(MINE)
                 .apply(new GroupEvent.OperationOpened(3, "files-2", Optional.empty(), NOON))
                 .apply(new GroupEvent.OperationEnded(4, "files-2", "DONE", NOON))
@@ -285,12 +285,12 @@ class MemberRulesTest {
         assertThat(upAgain.openOperation()).contains("files-2.2");
 
         Decision failed = decide(upAgain, up.memory(), 30, new Input.SagaEnded("files-2.2", undone("files-2.2")));
-        assertThat(opened(failed)).as("not for ever").isEmpty();
+        assertThat(opened(failed)).as("the restart is not retried").isEmpty();
         assertThat(answer(failed).exit()).isEqualTo(ExitCode.ROLLED_BACK);
     }
 
     @Test
-    void whatWasJustHandedOverNeedsNoBackupOfTheOneThatHasIt() {
+    void needsNoConfigBackupShortlyAfterHandover() {
         GroupState serving = heldBy(MINE)
                 .apply(new GroupEvent.OperationOpened(3, "files-2", Optional.empty(), NOON))
                 .apply(new GroupEvent.Serving(4, "files-2", "boot", NOON));
@@ -330,7 +330,7 @@ class MemberRulesTest {
                 .toList();
     }
 
-    /** A saga of this member's own claim that was taken back. */
+    /** A rolled-back saga under this member's own claim. */
     private static SagaState undone(String id) {
         return begun(id, SagaEvent.Kind.RESUME, "b")
                 .apply(new SagaEvent.TurnedBack(2, "taken down", NOON))
@@ -351,20 +351,20 @@ class MemberRulesTest {
     }
 
     @Test
-    void anAgentThatStartsLooksAtAHolderWhoseFirstHeartbeatDoesNotCome() {
+    void expectsHeartbeatFromActiveApplianceAtStartup() {
         Decision started = decide(heldBy(A1), Memory.fresh(0), 0, new Input.JournalRead());
         assertThat(started.acts()).contains(new MemberEffect.ExpectWord("a", 1_300));
     }
 
     @Test
-    void aHigherClaimThatIsHeardIsStoredBeforeAnythingIsDone() {
+    void storesHigherClaimBeforeActingOnIt() {
         Decision decision = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Heard(beat(A2)));
         assertThat(decision.events()).hasSize(1);
         assertThat(decision.acts().get(0)).isInstanceOf(MemberEffect.TellStanding.class);
     }
 
     @Test
-    void whoKnewNothingOfAGroupThatIsHeldAbstainsUntilItHasHeardAllOthers() {
+    void abstainsInUnknownActiveGroupUntilAllPeersRespond() {
         Decision heard = decide(GroupState.EMPTY, Memory.fresh(0), 0, new Input.Heard(beat(A2)));
         assertThat(heard.acts())
                 .containsExactly(new MemberEffect.Send("a", new GroupMessage.AskDefinition("b", "files")));
@@ -400,7 +400,7 @@ class MemberRulesTest {
     }
 
     @Test
-    void aRepairedJournalAbstainsOnceForEachRepair() {
+    void abstainsOncePerJournalRepair() {
         Member repaired =
                 new Member("files", "b", "boot", Optional.of(NOON), "run:", (group, volume) -> "/srv/" + volume);
         Decision started = MemberRules.on(repaired, heldBy(A1), Memory.fresh(0), at(0), new Input.JournalRead());
@@ -417,7 +417,7 @@ class MemberRulesTest {
     }
 
     @Test
-    void anOperationThatARepairedJournalLacksIsLeftToAnOperator() {
+    void leavesOperationMissingFromRepairedJournalToOperator() {
         GroupState claimed = heldBy(Sample.claim(2, "b"));
         GroupState open =
                 claimed.apply(new GroupEvent.OperationOpened(claimed.ordinal() + 1, "files-2", Optional.of("a"), NOON));
@@ -438,7 +438,7 @@ class MemberRulesTest {
     }
 
     @Test
-    void aMemberWhoseJournalLacksEventsVotesForNobody() {
+    void abstainsWhenJournalHasGap() {
         GroupState knows = heldBy(A1);
         GroupState gap = knows.apply(new GroupEvent.ClaimKnown(knows.ordinal() + 5, A2, "", NOON));
         assertThat(gap.abstains()).isTrue();
@@ -457,7 +457,7 @@ class MemberRulesTest {
     }
 
     @Test
-    void whatIsHeardFromItselfIsNothing() {
+    void ignoresOwnHeartbeat() {
         GroupMessage.Beat own = new GroupMessage.Beat(
                 "b", "files", "boot", 1, A2, true, false, List.of(), List.of(), "mark", Map.of(), false);
         Decision decision = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Heard(own));
@@ -466,7 +466,7 @@ class MemberRulesTest {
     }
 
     @Test
-    void whoseAnswerTheJournalDidNotTakeIsToldWhereToLook() {
+    void pointsToStatusWhenJournalWriteFails() {
         MemberEffect.Reply done = new MemberEffect.Reply("w", Answer.of(ExitCode.DONE, "b serves"));
         MemberEffect.KeepMirror mirror = new MemberEffect.KeepMirror("m", Sample.volume("tank"), true);
         Decision lost =

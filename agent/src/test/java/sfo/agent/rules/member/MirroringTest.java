@@ -15,7 +15,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage.Beat;
 
-/** A mirror ends on an operator's word: the other side knows of it before clients write here alone. */
+/** When an operator stops a mirror, the standby learns of it before the primary accepts standalone writes. */
 @Timeout(20)
 class MirroringTest {
     private static final Claim A1 = claim(1, "a");
@@ -46,7 +46,7 @@ class MirroringTest {
     }
 
     @Test
-    void theOtherSideHearsOfItFirst() {
+    void notifiesStandbyBeforeStoppingMirror() {
         OneMember a = mirrors(Sync.REPLICATING).at(1_000);
         a.on(new Input.MirrorWanted("w", TANK, false));
         assertThat(a.beat("b").mirrors()).extracting(MirrorState::sync).containsExactly(Sync.SOLO);
@@ -56,16 +56,16 @@ class MirroringTest {
         assertThat(a.hears(heard(a, 1_000)).acts(MemberEffect.KeepMirror.class))
                 .containsExactly(new MemberEffect.KeepMirror("w", TANK, false));
         assertThat(a.at(2_000).tick().beat("b").mirrors())
-                .as("until its own side says so")
+                .as("announced until the local replica reports it")
                 .extracting(MirrorState::sync)
                 .containsExactly(Sync.SOLO);
         assertThat(a.hears(heard(a, 2_000)).acts(MemberEffect.KeepMirror.class))
-                .as("once")
+                .as("stopped once")
                 .isEmpty();
     }
 
     @Test
-    void oneThatIsSilentIsNotWaitedForForLongAndAMirrorThatDoesNotWorkEndsAtOnce() {
+    void stopsMirrorAfterTimeoutOrImmediatelyIfStandalone() {
         OneMember a = mirrors(Sync.REPLICATING).on(new Input.MirrorWanted("w", TANK, false));
         assertThat(a.at(4_999).tick().acts(MemberEffect.KeepMirror.class)).isEmpty();
         assertThat(a.at(5_000).tick().acts(MemberEffect.KeepMirror.class)).hasSize(1);

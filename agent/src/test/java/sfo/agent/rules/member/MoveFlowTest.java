@@ -92,7 +92,7 @@ class MoveFlowTest {
     }
 
     @Test
-    void theHomeHandsOverOnceItsMountsAreFree() {
+    void handsOverOnceMountsAreFree() {
         OneMember a = ready().wants(moveTo("b"));
         assertThat(a.acts()).containsExactly(new MemberEffect.InspectMounts("w", GROUP));
         a.on(MOUNTS_FREE);
@@ -101,7 +101,7 @@ class MoveFlowTest {
     }
 
     @Test
-    void aBusyMountRefusesTheMoveBeforeClientsAreInterrupted() {
+    void refusesMoveOnBusyMountBeforeInterruptingClients() {
         Reason busy = new Reason("MOUNT-BUSY", Weight.BLOCKS, "in use by vi", "stop it");
         OneMember a = ready().wants(moveTo("b")).on(new Input.MountsInspected("w", List.of(busy)));
         assertThat(a.answer())
@@ -110,7 +110,7 @@ class MoveFlowTest {
     }
 
     @Test
-    void theMoveWaitsForTheReplica() {
+    void waitsForReplicaBeforeMoving() {
         OneMember a = a(GROUP).hears(standby("b", Sync.INCONSISTENT))
                 .wants(moveTo("b"))
                 .on(MOUNTS_FREE);
@@ -121,7 +121,7 @@ class MoveFlowTest {
     }
 
     @Test
-    void theDestinationMustBeAnotherMemberThatIsReady() {
+    void requiresAnotherReadyMemberAsDestination() {
         assertThat(ready().wants(moveTo("z")).answer()).satisfies(Says.answer(ExitCode.USAGE, "\"z\"", "a, b"));
         assertThat(ready().wants(moveTo("a")).answer()).satisfies(Says.answer(ExitCode.REFUSED, "nothing to move"));
         assertThat(refusal(a(GROUP))).containsExactly("DESTINATION-SILENT");
@@ -138,7 +138,7 @@ class MoveFlowTest {
     }
 
     @Test
-    void aDryRunOnlyAsksForThePlan() {
+    void onlyRequestsPlanOnDryRun() {
         OneMember a = ready().wants(planned(Kind.MOVE, "b", true)).on(MOUNTS_FREE);
         assertThat(a.acts())
                 .containsExactly(new MemberEffect.AskSaga("w", new OperatorRequest.ShowPlan(true), "files-1"));
@@ -146,7 +146,7 @@ class MoveFlowTest {
     }
 
     @Test
-    void bothHistoriesNameTheOperatorAndTheReason() {
+    void recordsOperatorAndReasonInBothHistories() {
         OneMember a = ready().wants(moveTo("b")).on(MOUNTS_FREE).on(new Input.SagaWantsHandOver("files-1", released()));
         Claim offer = a.acts(MemberEffect.OpenTargets.class).get(0).offer();
         List<Target> targets = List.of(new Target("tank", "10.0.0.1", 10_809, "export"));
@@ -162,7 +162,7 @@ class MoveFlowTest {
     }
 
     @Test
-    void aMoveThatCannotStopTheResourcesIsReportedAsRolledBack() {
+    void reportsRollbackWhenResourcesCannotStop() {
         OneMember a = ready().wants(moveTo("b"))
                 .on(MOUNTS_FREE)
                 .ended("files-1", SagaEvent.Kind.START, "a", SagaEvent.Outcome.DONE, "");
@@ -171,7 +171,7 @@ class MoveFlowTest {
     }
 
     @Test
-    void theMirrorStepOfAReceivedGroupIsNotRevertedWhenItMovesOn() {
+    void skipsMirrorStepWhenRevertingReceivedGroup() {
         Plan received = Planner.plan(
                 new Planner.Input(
                         GROUP,
@@ -204,7 +204,7 @@ class MoveFlowTest {
     }
 
     @Test
-    void aLatePermitDoesNotReturnAGroupThatHasMovedOnToAThirdMember() {
+    void doesNotReclaimGroupThatMovedToThirdMember() {
         GroupDefinition three = Sample.members("a", "b", "c");
         OneMember a = OneMember.serving("a", three, A1)
                 .stored(n -> new GroupEvent.OperationReopened(n, "files-1", "move", Sample.NOON))
@@ -225,14 +225,14 @@ class MoveFlowTest {
         assertThat(a.orders()).isEmpty();
     }
 
-    // --- typed on the standby
+    // --- requested on the standby
 
     private static OneMember forwarding(OneMember a, OperatorRequest.Planned request) {
         return OneMember.of("b", GROUP, A1).hears(a.tick().beat("b")).wants(request);
     }
 
     @Test
-    void aStandbyForwardsTheRequestAndShowsItsProgressAndAnswer() {
+    void forwardsRequestAndRelaysProgressAndAnswer() {
         OneMember a = ready();
         OneMember b = forwarding(a, moveTo("b"));
         GroupMessage.Forward request = sent(b, GroupMessage.Forward.class);
@@ -253,7 +253,7 @@ class MoveFlowTest {
     }
 
     @Test
-    void aDelayedRequestIsNotRun() {
+    void rejectsDelayedForwardedRequest() {
         OneMember a = ready();
         GroupMessage.Forward request = sent(forwarding(a, moveTo("b")), GroupMessage.Forward.class);
         a.at(5_000).hears(request);
@@ -262,7 +262,7 @@ class MoveFlowTest {
     }
 
     @Test
-    void theStandbyWaitsOnlyWhileTheActiveApplianceReports() {
+    void waitsOnlyWhileActiveApplianceReportsProgress() {
         OneMember a = ready();
         OneMember b = forwarding(a, moveTo("b"));
         a.hears(sent(b, GroupMessage.Forward.class)).at(9_000).tick();
@@ -273,7 +273,7 @@ class MoveFlowTest {
     }
 
     @Test
-    void withoutTheActiveApplianceTheRefusalPointsToFailover() {
+    void suggestsFailoverWhenActiveApplianceIsSilent() {
         Answer answer = OneMember.of("b", GROUP, A1).wants(moveTo("b")).answer();
         assertThat(answer.exit()).isEqualTo(ExitCode.REFUSED);
         assertThat(answer.reasons().get(0).mend()).contains("sfo failover files");

@@ -19,7 +19,7 @@ class OfflineChangeTest {
     }
 
     @Test
-    void waitingApplianceAndSurvivorStoreDifferentVersions() {
+    void storesDifferentVersionsOnWaitingApplianceAndSurvivor() {
         OneMember a = OneMember.serving("a", Sample.group(), Sample.claim(1, "a"))
                 .booted("next")
                 .wants(REMOVE_SHARES);
@@ -33,7 +33,7 @@ class OfflineChangeTest {
     }
 
     @Test
-    void standbyNeedsProofOfDeathAndAMajority() {
+    void requiresProofOfDeathAndMajorityOnStandby() {
         assertThat(List.of(
                         OneMember.of("b", Sample.group(), Sample.claim(1, "a")),
                         survivor(Sample.members("a", "b", "c"))))
@@ -44,7 +44,7 @@ class OfflineChangeTest {
     }
 
     @Test
-    void volumesAreNotRemoved() {
+    void refusesToRemoveVolumes() {
         OperatorRequest removeVolumes =
                 new OperatorRequest.Change(group -> group.withVolumes(List.of()), "removed", OneMember.ROOT);
         assertThat(survivor(Sample.group()).wants(removeVolumes).answer().exit())

@@ -34,18 +34,18 @@ import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
-/** One appliance's member of the group "files", its journal and its memory, told one thing after another. */
+/** Test fixture: one member of group "files", with its journal and memory, fed one input at a time. */
 final class OneMember {
     static final Operator ROOT = new Operator(1000, "root", "typed by hand");
 
     Member me;
     GroupState state = GroupState.EMPTY;
     Memory memory = Memory.fresh(0);
-    /** Of the clock, and of the wall's since noon. */
+    /** Monotonic time, and wall-clock time since noon. */
     long millis;
 
     private Duration off = Duration.ZERO;
-    /** By appliance, on other channels. */
+    /** The last response from each appliance on channels other than heartbeats. */
     final Map<String, Instant> seen = new HashMap<>();
 
     private Decision last = new Decision(memory, List.of(), List.of());
@@ -55,14 +55,14 @@ final class OneMember {
         me = new Member("files", self, "boot", Optional.empty(), "run:", (group, volume) -> "/srv/" + volume);
     }
 
-    /** Knows a group, and who holds it. */
+    /** A member that knows the group and its claim. */
     static OneMember of(String self, GroupDefinition group, Claim claim) {
         return new OneMember(self)
                 .stored(n -> new GroupEvent.Defined(n, group, Sample.NOON))
                 .stored(n -> new GroupEvent.ClaimKnown(n, claim, "before", Sample.NOON));
     }
 
-    /** Serves by a saga that is named after its claim. */
+    /** A member that serves the group, with a saga named after the claim's generation. */
     static OneMember serving(String self, GroupDefinition group, Claim claim) {
         String saga = "files-" + claim.generation();
         return of(self, group, claim)
@@ -76,7 +76,7 @@ final class OneMember {
         return this;
     }
 
-    /** Lost its journal. */
+    /** Simulates a lost journal. */
     OneMember forgetful() {
         return stored(n -> new GroupEvent.Abstained(n, "its journal was lost", Sample.NOON));
     }
@@ -91,14 +91,14 @@ final class OneMember {
         return this;
     }
 
-    /** Can switch that appliance off. */
+    /** Configures a fence device for the appliance. */
     OneMember fences(String appliance, String agent) {
         Map<String, String> fences = Map.of(appliance, agent);
         me = new Member(me.group(), me.self(), me.boot(), me.repaired(), me.incarnation(), me.mounts(), fences);
         return this;
     }
 
-    /** What dies with an agent is gone. */
+    /** Simulates an agent restart, which clears the in-memory state. */
     OneMember restarted() {
         memory = Memory.fresh(millis * 1_000_000);
         return this;
@@ -109,7 +109,7 @@ final class OneMember {
         return this;
     }
 
-    /** From now on its wall clock is off by that; its monotonic one never is. */
+    /** Offsets the wall clock from now on. The monotonic clock is unaffected. */
     OneMember clockSet(Duration by) {
         off = by;
         return this;
@@ -119,7 +119,7 @@ final class OneMember {
         return Sample.NOON.plusMillis(millis).plus(off);
     }
 
-    // --- what comes in
+    // --- inputs
 
     OneMember on(Input input) {
         String moment = me.self() + "-" + moments++;
@@ -140,12 +140,12 @@ final class OneMember {
         return on(new Input.Tick());
     }
 
-    /** An operator's wish named "w". */
+    /** Submits an operator request with the ID "w". */
     OneMember wants(OperatorRequest what) {
         return on(new Input.Wanted("w", what));
     }
 
-    /** What was ordered of a saga that serves is done, or was not. */
+    /** Ends the pending adjustment of the serving saga. An empty error means success. */
     OneMember adjusted(String saga, String error) {
         Operation.Stage.Adjusting stage =
                 (Operation.Stage.Adjusting) memory.operation().orElseThrow().stage();
@@ -156,12 +156,12 @@ final class OneMember {
         return on(new Input.SagaEnded(saga, how));
     }
 
-    /** A saga of this member, opened to take over from an appliance, has ended. */
+    /** Ends a saga of this member that took over from appliance {@code from}. */
     OneMember ended(String saga, Kind kind, String from, Outcome outcome, String why) {
         return ended(saga, over(saga(saga, kind, from), outcome, why));
     }
 
-    // --- what came of the last
+    // --- results of the last decision
 
     List<GroupEvent> events() {
         return last.events();
@@ -175,14 +175,14 @@ final class OneMember {
         return last.acts().stream().filter(kind::isInstance).map(kind::cast).toList();
     }
 
-    /** What was sent, but for heartbeats. */
+    /** The messages sent, except heartbeats. */
     List<MemberEffect.Send> sent() {
         return acts(MemberEffect.Send.class).stream()
                 .filter(send -> !(send.message() instanceof Beat))
                 .toList();
     }
 
-    /** By appliance, for which claim it was asked for its vote. */
+    /** The claim proposed to each appliance. */
     Map<String, Claim> proposed() {
         Map<String, Claim> all = new TreeMap<>();
         for (MemberEffect.Send send : sent()) {
@@ -193,7 +193,7 @@ final class OneMember {
         return all;
     }
 
-    /** For which claim it asks for votes now. */
+    /** The claim for which this member is requesting votes. */
     Claim voting() {
         return ((Operation.Stage.Voting) memory.operation().orElseThrow().stage()).claim();
     }
@@ -219,7 +219,7 @@ final class OneMember {
         return answered().orElseThrow(() -> new AssertionError("no answer among " + acts()));
     }
 
-    /** Why what was asked for finds no majority. */
+    /** The text of the NO-MAJORITY refusal. */
     String noMajority() {
         Answer refused = answer();
         if (refused.exit() != ExitCode.REFUSED
@@ -236,12 +236,12 @@ final class OneMember {
                 .toList();
     }
 
-    /** What sagas are told, with their names. */
+    /** The commands sent to sagas, with the saga names. */
     List<MemberEffect.Saga> orders() {
         return acts(MemberEffect.Saga.class);
     }
 
-    /** What was said to sagas, but for orders to open or to prepare. */
+    /** The {@link SagaInput} messages sent to a saga. */
     List<SagaInput> told(String saga) {
         return orders().stream()
                 .filter(order -> order.saga().equals(saga) && order.order() instanceof SagaInput)
@@ -249,7 +249,7 @@ final class OneMember {
                 .toList();
     }
 
-    /** The saga that was opened, and how. */
+    /** The one saga that was opened, with its request. */
     Opening opened() {
         List<Opening> all = orders().stream()
                 .filter(order -> order.order() instanceof SagaRequest.Open)
@@ -271,7 +271,7 @@ final class OneMember {
         return MemberRules.waitsFor(me, state, memory, millis * 1_000_000);
     }
 
-    // --- wishes, sagas, peers
+    // --- requests, sagas, peers
 
     static OperatorRequest.Failover failover() {
         return failover(Optional.empty());
@@ -286,7 +286,7 @@ final class OneMember {
                 new Requests.Failover("files", from, Optional.empty(), Optional.empty(), override, false, false), ROOT);
     }
 
-    /** An operator's failover whose proof finds nothing against it. */
+    /** Completes the failover's assessment with no blocking reasons. */
     OneMember proved(OperatorRequest.Failover wish, String from) {
         return proved(wish, new Assessment(state.definition().orElseThrow(), from, List.of(), Optional.empty()));
     }
@@ -295,7 +295,7 @@ final class OneMember {
         return on(new Input.Assessed("w", wish, Optional.of(assessment), ""));
     }
 
-    /** A saga of this member that is under way. */
+    /** A running saga of this member. */
     SagaState saga(String id, Kind kind, String from) {
         Resource.OpenInterface open = new Resource.OpenInterface("files", Sample.slot("fo0"), me.self(), List.of());
         Step last = new Step("open.fo0", Phase.OPEN, open, List.of(), 1000, true);
@@ -311,12 +311,12 @@ final class OneMember {
         return turned.apply(new SagaEvent.Ended(turned.ordinal() + 1, outcome, List.of(), Sample.NOON));
     }
 
-    /** A peer that stands by, equal in everything, and has heard this member a moment ago. */
+    /** A fresh heartbeat from a standby with the same claim and definition version. */
     Beat standsBy(String from) {
         return fresh(Sample.standingBy(from, state.claim()));
     }
 
-    /** A heartbeat of someone who has heard this member a moment ago. */
+    /** A copy of the heartbeat that acknowledges a current heartbeat of this member. */
     Beat fresh(Beat beat) {
         return new Beat(
                 beat.from(),

@@ -24,7 +24,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
 
-/** Heartbeats, what they say and what they prove; and silence. */
+/** The contents of heartbeats, what they prove, and how missing ones are handled. */
 @Timeout(20)
 class PeerMessageRulesTest {
     private static final Claim A1 = claim(1, "a");
@@ -41,7 +41,7 @@ class PeerMessageRulesTest {
     // --- own heartbeats
 
     @Test
-    void aHeartbeatSaysAllThatOthersDecideBy() {
+    void includesFullMemberStateInHeartbeat() {
         OneMember a = OneMember.serving("a", THREE, A1).at(1_000);
         a.on(new Input.Mirrors(List.of(HERE)));
         a.on(new Input.Connected(List.of("10.1.1.1:700 10.77.0.100:445")));
@@ -64,7 +64,7 @@ class PeerMessageRulesTest {
                         false,
                         false));
         assertThat(a.beat("c")).isEqualTo(beat);
-        assertThat(a.acts(MemberEffect.Send.class)).as("to each of the others").hasSize(2);
+        assertThat(a.acts(MemberEffect.Send.class)).as("one to each peer").hasSize(2);
 
         OneMember b = OneMember.of("b", GROUP, A1)
                 .stored(n -> new GroupEvent.Abstained(n, "", NOON))
@@ -76,13 +76,13 @@ class PeerMessageRulesTest {
     }
 
     @Test
-    void whoServesAndHearsByAHelloThatAnotherOneHoldsTheGroupLetsGo() {
+    void releasesGroupWhenPeersHelloCarriesItsOwnHigherClaim() {
         OneMember a = OneMember.serving("a", GROUP, A1);
         a.on(new Input.Hello("b", A1));
         a.on(new Input.Hello("b", claim(2, "c")));
         a.on(new Input.Hello("stranger", claim(2, "stranger")));
         assertThat(a.state.claim())
-                .as("nothing new, hearsay, and another group of that name")
+                .as("a known claim, a relayed claim and a non-member's claim are ignored")
                 .isEqualTo(A1);
         a.on(new Input.Hello("b", B2));
         assertThat(a.state.claim()).isEqualTo(B2);
@@ -91,14 +91,14 @@ class PeerMessageRulesTest {
     }
 
     @Test
-    void whoServesNothingWaitsForAHeartbeatWhichSaysMore() {
+    void ignoresClaimInHelloWhenNotServing() {
         OneMember b = OneMember.of("b", GROUP, A1);
         b.on(new Input.Hello("a", claim(3, "a")));
-        assertThat(b.state.claim()).as("a hello says nothing of volumes").isEqualTo(A1);
+        assertThat(b.state.claim()).as("a hello carries no volume state").isEqualTo(A1);
     }
 
     @Test
-    void whoServesNoMoreTellsNoConnectionsAndLooksForNone() {
+    void tracksClientConnectionsOnlyWhileServing() {
         OneMember a = OneMember.serving("a", GROUP, A1).tick();
         assertThat(a.acts()).contains(new MemberEffect.LookWhoIsConnected());
         a.on(new Input.Connected(List.of("x")));
@@ -106,16 +106,16 @@ class PeerMessageRulesTest {
         assertThat(a.tick().acts()).doesNotContain(new MemberEffect.LookWhoIsConnected());
         a.on(new Input.Connected(List.of()));
         assertThat(a.tick().beat("b").connections())
-                .as("the last look before it goes is told even then")
+                .as("the last known connections are still sent during the release")
                 .containsExactly("x");
         assertThat(a.booted("next").tick().beat("b").connections()).isEmpty();
         OneMember b = OneMember.of("b", GROUP, A1).tick();
         assertThat(b.acts()).doesNotContain(new MemberEffect.LookWhoIsConnected());
     }
 
-    /** Whom a survivor has to reset at open, and whether it may be behind, the last word of the one that served tells. */
+    /** A survivor needs this heartbeat to reset client connections and to know whether its replica is behind. */
     @Test
-    void whatIsRememberedOfAHolderIsWhatItSaidAsItServed() {
+    void remembersLastHeartbeatSentWhileServing() {
         MirrorState alone = Sample.side(Sync.SOLO);
         Beat served =
                 new Beat("a", "files", "x", 3, A1, true, false, List.of(alone), List.of("c1"), "m", Map.of(), false);
@@ -125,7 +125,7 @@ class PeerMessageRulesTest {
     }
 
     @Test
-    void heartbeatsGoOutEachSecondAndWithEveryChangeAndToWhoeverIsNew() {
+    void sendsHeartbeatsOnTickOnChangeAndToNewPeers() {
         OneMember b = OneMember.of("b", THREE, A1);
         b.hears(b.fresh(Sample.standingBy("c", A1)));
         assertThat(b.acts(MemberEffect.Send.class))
@@ -140,14 +140,14 @@ class PeerMessageRulesTest {
         assertThat(b.acts().get(0)).isEqualTo(new MemberEffect.TellStanding());
         b.at(10_000).tick();
         assertThat(b.events()).hasSize(1);
-        assertThat(b.acts(MemberEffect.Send.class)).as("with the news, once").hasSize(2);
+        assertThat(b.acts(MemberEffect.Send.class)).as("one to each peer, despite the change").hasSize(2);
         assertThat(new OneMember("b").tick().acts()).isEmpty();
         assertThat(new OneMember("b").on(new Input.Mirrors(List.of())).acts()).isEmpty();
     }
 
-    /** A witness would outvote it. */
+    /** Otherwise a witness would outvote that peer. */
     @Test
-    void whoeverHasWritesOfItsOwnKeepsAllOthersFromConfirmingTheHolder() {
+    void blocksConfirmationWhilePeerHasStandaloneWrites() {
         for (Sync sync : List.of(Sync.SOLO, Sync.LOST)) {
             OneMember a = OneMember.of("a", Voting.group(Voting.witness(0)), A1).booted("next");
             List<MirrorState> its = List.of(Sample.side(sync));
@@ -158,10 +158,10 @@ class PeerMessageRulesTest {
         }
     }
 
-    // --- others' heartbeats
+    // --- peers' heartbeats
 
     @Test
-    void aHeartbeatOfAnUnknownGroupAsksForItsDefinitionAndOneOfADestroyedGroupDoesNot() {
+    void requestsDefinitionOfUnknownButNotDestroyedGroup() {
         OneMember b = new OneMember("b").hears(Sample.serving("a", A1));
         assertThat(b.acts()).containsExactly(new MemberEffect.Send("a", new GroupMessage.AskDefinition("b", "files")));
         OneMember gone = OneMember.of("b", GROUP, A1)
@@ -172,7 +172,7 @@ class PeerMessageRulesTest {
     }
 
     @Test
-    void whatAPeerSaysOfItsMirrorsIsPassedOn() {
+    void forwardsPeersMirrorStates() {
         OneMember b = OneMember.of("b", GROUP, A1).hears(Sample.standingBy("a", A1));
         assertThat(b.acts(MemberEffect.PeerMirrors.class))
                 .containsExactly(
@@ -180,7 +180,7 @@ class PeerMessageRulesTest {
     }
 
     @Test
-    void definitionsSpreadByHeartbeat() {
+    void exchangesDefinitionsWhenHeartbeatVersionDiffers() {
         OneMember b = OneMember.of("b", GROUP, A1);
         b.hears(versioned(Sample.serving("a", A1), 4));
         assertThat(b.sent()).containsExactly(new MemberEffect.Send("a", new GroupMessage.AskDefinition("b", "files")));
@@ -207,7 +207,7 @@ class PeerMessageRulesTest {
     }
 
     @Test
-    void onlyWhoHoldsIsExpectedToSpeakAgain() {
+    void expectsHeartbeatsOnlyFromActiveAppliance() {
         OneMember b = OneMember.of("b", THREE, A1);
         assertThat(b.hears(Sample.serving("a", A1)).acts(MemberEffect.ExpectWord.class))
                 .containsExactly(new MemberEffect.ExpectWord("a", 1_300));
@@ -217,16 +217,16 @@ class PeerMessageRulesTest {
         assertThat(b.on(new Input.NoWord("a")).acts()).containsExactly(new MemberEffect.LookAt(THREE, "a"));
         OneMember stranger = OneMember.of("b", GROUP, claim(3, "z"));
         assertThat(stranger.on(new Input.NoWord("z")).acts())
-                .as("it is no member")
+                .as("z is not a member")
                 .isEmpty();
         assertThat(OneMember.of("b", GROUP, B2).on(new Input.NoWord("b")).acts())
-                .as("it is itself")
+                .as("b does not probe itself")
                 .isEmpty();
         assertThat(new OneMember("b").on(new Input.NoWord("a")).acts()).isEmpty();
     }
 
     @Test
-    void aConfirmationIsOfThisMomentAndOfThisRunOfTheAgent() {
+    void acceptsOnlyRecentConfirmationFromCurrentAgentRun() {
         assertThat(confirmedBy(0)).isTrue();
         assertThat(confirmedBy(4_999)).isTrue();
         assertThat(confirmedBy(5_000)).isFalse();
@@ -247,7 +247,7 @@ class PeerMessageRulesTest {
                 false);
         assertThat(resumes(a.hears(otherRun))).isFalse();
         assertThat(resumes(a.hears(Sample.standingBy("b", A1))))
-                .as("it has not heard this one at all")
+                .as("b has not received any heartbeat from a")
                 .isFalse();
         assertThat(resumes(a.hears(earlier))).isTrue();
     }
@@ -260,23 +260,23 @@ class PeerMessageRulesTest {
     }
 
     @Test
-    void ofFiveThreeHaveToAgreeAtTheSameMoment() {
+    void needsThreeOfFiveConfirmationsAtSameTime() {
         GroupDefinition five = Sample.members("a", "b", "c", "d", "e");
         OneMember a = OneMember.serving("a", five, A1).booted("next").at(1_000);
         assertThat(resumes(a.hears(a.standsBy("b")))).isFalse();
         assertThat(resumes(a.hears(a.fresh(Sample.busy("c", A1)))))
-                .as("it does not stand by")
+                .as("c is not a standby")
                 .isFalse();
         assertThat(resumes(a.hears(a.fresh(Sample.standingBy("d", Claim.NONE)))))
-                .as("it does not know the claim")
+                .as("d does not know the claim")
                 .isFalse();
         a.at(7_000);
-        assertThat(resumes(a.hears(a.standsBy("d")))).as("what b said is older").isFalse();
+        assertThat(resumes(a.hears(a.standsBy("d")))).as("b's confirmation has expired").isFalse();
         assertThat(resumes(a.hears(a.standsBy("b")))).isTrue();
     }
 
     @Test
-    void ofFiveNoneThatIsBusyForgetfulOrOfAnotherMindCountsForWhatTheOthersSay() {
+    void ignoresBusyAbstainingAndDisagreeingPeersInMajority() {
         GroupDefinition five = Sample.members("a", "b", "c", "d", "e");
         OneMember a = OneMember.serving("a", five, A1).booted("next").at(1_000);
         Beat forgetful = new Beat(
@@ -300,14 +300,14 @@ class PeerMessageRulesTest {
     }
 
     @Test
-    void anAmnesiacHolderDoesNotCountItself() {
+    void doesNotCountOwnConfirmationAfterJournalLoss() {
         OneMember a =
                 OneMember.serving("a", THREE, A1).booted("next").stored(n -> new GroupEvent.Abstained(n, "", NOON));
         assertThat(resumes(a.hears(a.standsBy("b")))).isFalse();
     }
 
     @Test
-    void whatAnotherHoldsIsReleasedAtOnceAndOnce() {
+    void releasesGroupOnceOnHigherClaim() {
         OneMember a = OneMember.serving("a", GROUP, A1).hears(Sample.serving("b", B2));
         assertThat(a.events())
                 .contains(
@@ -328,7 +328,7 @@ class PeerMessageRulesTest {
     }
 
     @Test
-    void aBusyOrHoldingMemberDoesNotServeASecondTimeByItself() {
+    void doesNotResumeWhileServingBusyOrStandby() {
         OneMember holds = OneMember.serving("a", GROUP, A1);
         assertThat(resumes(holds.hears(holds.standsBy("b")))).isFalse();
         OneMember wishes = OneMember.of("a", GROUP, A1);
@@ -343,10 +343,10 @@ class PeerMessageRulesTest {
     // --- silence
 
     @Test
-    void aSilentMembersLastSignIsStoredOnceAndItsConnectionsAreKept() {
+    void storesSilentPeersLastResponseOnceAndKeepsItsMirrorState() {
         OneMember b = OneMember.of("b", THREE, A1).at(500).hears(Sample.serving("a", A1));
         b.at(3_500).tick();
-        assertThat(b.events()).as("three seconds are not more than three").isEmpty();
+        assertThat(b.events()).as("exactly three seconds is within the timeout").isEmpty();
         assertThat(b.memory.beats()).containsKey("a");
         b.at(3_501).tick();
         assertThat(b.events()).containsExactly(new GroupEvent.FellSilent(3, "a", NOON.plusMillis(500)));
@@ -359,7 +359,7 @@ class PeerMessageRulesTest {
     }
 
     @Test
-    void aLastSignIsKnownAgainAfterARestart() {
+    void restoresLastResponseAfterRestart() {
         OneMember b = OneMember.of("b", GROUP, A1)
                 .stored(n -> new GroupEvent.FellSilent(n, "a", NOON.minusSeconds(60)))
                 .on(new Input.JournalRead());
@@ -367,9 +367,9 @@ class PeerMessageRulesTest {
         assertThat(b.tick().events()).isEmpty();
     }
 
-    /** By the clock as it is now, the last word is yet to come. */
+    /** After the clock change, the last heartbeat appears to be in the future. */
     @Test
-    void whoFellSilentIsKnownThoughTheClockWasSetBack() {
+    void detectsSilenceWhenClockIsSetBack() {
         OneMember b = OneMember.of("b", GROUP, A1).at(500).hears(Sample.serving("a", A1));
         b.clockSet(Duration.ofHours(-1)).at(3_501).tick();
         assertThat(b.events()).containsExactly(new GroupEvent.FellSilent(3, "a", NOON.plusMillis(500)));
@@ -377,16 +377,16 @@ class PeerMessageRulesTest {
     }
 
     @Test
-    void whoIsHeardIsNotSilentThoughTheClockWasSetForward() {
+    void doesNotReportSilenceWhenClockIsSetForward() {
         OneMember b = OneMember.of("b", GROUP, A1).at(500).hears(Sample.serving("a", A1));
         assertThat(b.clockSet(Duration.ofHours(1)).at(1_500).tick().events()).isEmpty();
         assertThat(b.memory.beats()).containsKey("a");
     }
 
-    // --- looks
+    // --- probes
 
     @Test
-    void aLookThatFindsLifeIsStoredOnlyWhereDeathWasKnown() {
+    void storesAliveProbeResultOnlyAfterRecordedDeath() {
         OneMember b = OneMember.of("b", GROUP, A1).at(1_000);
         b.on(new Input.LookedAt("a", false, b.wall()));
         assertThat(b.events()).isEmpty();
@@ -404,7 +404,7 @@ class PeerMessageRulesTest {
     }
 
     @Test
-    void aLookThatSomethingWasHeardAfterProvesNothingAndIsTakenAgain() {
+    void repeatsProbeWhenPeerRespondsAfterIt() {
         OneMember b = OneMember.of("b", GROUP, A1).at(1_000);
         b.seen.put("a", b.wall().plusMillis(1));
         b.on(new Input.LookedAt("a", true, b.wall()));
@@ -415,9 +415,9 @@ class PeerMessageRulesTest {
         assertThat(b.acts()).containsExactly(new MemberEffect.ExpectWord("a", 1_300));
     }
 
-    /** Cut apart from b alone, it goes on, and what it writes then b lacks. */
+    /** If a is partitioned from b only, it keeps serving, and b misses those writes. */
     @Test
-    void whoseLastWordsAreToldByAnotherIsDeadAndOfWhomMoreIsToldLives() {
+    void clearsDeathOnlyWhenRelayedHeartbeatsKeepAdvancing() {
         OneMember b = OneMember.of("b", THREE, A1).at(1_000).hears(Sample.serving("a", A1));
         b.hears(Sample.tells("a:1")).on(new Input.LookedAt("a", true, b.wall().plusMillis(1)));
         assertThat(b.state.deaths()).containsOnlyKeys("a");
@@ -427,9 +427,9 @@ class PeerMessageRulesTest {
         assertThat(b.at(5_000).hears(Sample.tells("a:3")).state.deaths()).isEmpty();
     }
 
-    /** c stood still as a died, and tells of what it finds then. */
+    /** c was paused when a failed, and relays a's old heartbeats afterwards. */
     @Test
-    void whatWasHeardHereTooIsNoSignOfLifeHoweverLateItIsTold() {
+    void ignoresRelayedHeartbeatsAlreadyReceivedDirectly() {
         Beat last = new Beat("a", "files", "x", 3, A1, true, false, List.of(), List.of(), "a:20", Map.of(), false);
         OneMember b = OneMember.of("b", THREE, A1)
                 .at(1_000)
@@ -443,14 +443,14 @@ class PeerMessageRulesTest {
         }
         assertThat(b.hears(Sample.tells("a:21")).state.deaths()).isEmpty();
         b.on(new Input.LookedAt("a", true, b.wall().plusMillis(1)));
-        assertThat(b.state.deaths()).as("it is heard elsewhere").isEmpty();
+        assertThat(b.state.deaths()).as("another member still hears a").isEmpty();
         assertThat(b.hears(Sample.tells("b:1")).memory.told())
-                .as("of another run")
+                .as("from another agent run")
                 .containsKey("a");
     }
 
     @Test
-    void byAClockThatWasSetBackNoDeathIsProved() {
+    void doesNotRecordDeathWhenClockWasSetBack() {
         OneMember b = OneMember.of("b", GROUP, A1);
         b.on(new Input.Mirrors(List.of(Sample.mirror(Sync.LOST, Optional.of(NOON.plusSeconds(60))))));
         b.on(new Input.LookedAt("a", true, NOON));
@@ -458,7 +458,7 @@ class PeerMessageRulesTest {
     }
 
     @Test
-    void aMirrorThatIsLostLooksAtItsHolderWhateverElseIsSaid() {
+    void probesActiveApplianceOnceWhenMirrorIsLost() {
         MirrorState lost = Sample.mirror(Sync.LOST, Optional.of(NOON));
         OneMember b = OneMember.of("b", GROUP, A1).on(new Input.Mirrors(List.of(HERE)));
         assertThat(b.acts(MemberEffect.LookAt.class)).isEmpty();
@@ -469,10 +469,10 @@ class PeerMessageRulesTest {
         assertThat(b.acts(MemberEffect.LookAt.class)).isEmpty();
     }
 
-    // --- what volumes remember
+    // --- claims stored on volumes
 
     @Test
-    void aLostJournalsClaimIsFoundOnTheVolumesThatItServed() {
+    void recoversOwnClaimFromVolumesAfterJournalLoss() {
         Claim mine = claim(5, "b");
         MirrorState volume = volume(mine);
         OneMember b = OneMember.of("b", GROUP, A1).stored(n -> new GroupEvent.Abstained(n, "", NOON));
@@ -484,13 +484,13 @@ class PeerMessageRulesTest {
         assertThat(OneMember.of("b", GROUP, A1)
                         .on(new Input.Mirrors(List.of(volume)))
                         .events())
-                .as("a whole journal knows better: it may be an offer")
+                .as("an intact journal wins: the claim may be only an offer")
                 .isEmpty();
         assertThat(OneMember.of("b", GROUP, A1)
                         .stored(n -> new GroupEvent.Abstained(n, "", NOON))
                         .on(new Input.Mirrors(List.of(volume(claim(5, "c")))))
                         .events())
-                .as("another's")
+                .as("another appliance's claim")
                 .isEmpty();
         OneMember busy = OneMember.of("b", GROUP, A1)
                 .stored(n -> new GroupEvent.Abstained(n, "", NOON))
@@ -508,7 +508,7 @@ class PeerMessageRulesTest {
     // --- after a start
 
     @Test
-    void anAgentThatStartsTellsEveryoneAndAsksItsSagas() {
+    void sendsHeartbeatsAndQueriesSagasAtStartup() {
         OneMember a = OneMember.serving("a", GROUP, A1)
                 .stored(n -> new GroupEvent.OperationReopened(n, "files-1", "undo", NOON))
                 .on(new Input.JournalRead());
@@ -525,7 +525,7 @@ class PeerMessageRulesTest {
     }
 
     @Test
-    void aJournalThatWasRepairedAbstains() {
+    void abstainsAfterJournalRepair() {
         OneMember b =
                 OneMember.of("b", GROUP, A1).repaired(NOON.minusSeconds(5)).on(new Input.JournalRead());
         assertThat(b.events())

@@ -40,7 +40,7 @@ class PlacementChangeTest {
     }
 
     @Test
-    void theSurvivorAdoptsTheGroupWhileTheFormerHomeIsDown() {
+    void adoptsGroupWhileFormerHomeIsDown() {
         OneMember b = b(GROUP, Kind.ADOPT, "b");
         assertThat(b.answer().exit()).isEqualTo(ExitCode.DONE);
         assertThat(b.orders()).as("clients are not affected").isEmpty();
@@ -52,7 +52,7 @@ class PlacementChangeTest {
     }
 
     @Test
-    void aDryRunStoresNothing() {
+    void storesNothingOnDryRun() {
         for (Kind kind : List.of(Kind.ADOPT, Kind.MAINTENANCE_ON)) {
             OneMember b = OneMember.serving("b", GROUP, B2).wants(MoveFlowTest.planned(kind, "b", true));
             assertThat(b.answer()).satisfies(Says.answer(ExitCode.DONE, "would be"));
@@ -61,7 +61,7 @@ class PlacementChangeTest {
     }
 
     @Test
-    void anUncertainDefinitionIsNotChanged() {
+    void refusesPlacementChangeInUnsafeStates() {
         OneMember forgetful =
                 OneMember.serving("b", GROUP, B2).forgetful().wants(MoveFlowTest.planned(Kind.ADOPT, "b", false));
         OneMember changing = b(GROUP.towards(new Terms(List.of("w"), Optional.empty())), Kind.MAINTENANCE_ON, "a");
@@ -73,7 +73,7 @@ class PlacementChangeTest {
     }
 
     @Test
-    void maintenanceRefusesAnUndoAcrossARestartUntilItEnds() {
+    void refusesUndoDuringMaintenanceEvenAfterRestart() {
         OneMember b = b(GROUP, Kind.MAINTENANCE_ON, "a").restarted();
         b.hears(b.standsBy("a")).wants(UNDO);
         assertThat(b.answer().reasons()).extracting(Reason::code).containsExactly("IN-MAINTENANCE");
@@ -82,7 +82,7 @@ class PlacementChangeTest {
     }
 
     @Test
-    void aFailoverToAnApplianceInMaintenanceProceeds() {
+    void allowsFailoverToApplianceInMaintenance() {
         OneMember a = OneMember.of("a", GROUP.withMaintenance("a", true), B2).wants(OneMember.failover());
         assertThat(a.proved(OneMember.failover(), "b").opened().order().kind()).isEqualTo(SagaEvent.Kind.FAILOVER);
         assertThat(MaintenanceRules.warnings(stored(a), "a"))
@@ -91,7 +91,7 @@ class PlacementChangeTest {
     }
 
     @Test
-    void theListSurvivesOtherChangesAndEndsWithTheMembership() {
+    void keepsMaintenanceFlagUntilMemberIsRemoved() {
         GroupDefinition group = Sample.members("a", "b", "c").withMaintenance("c", true);
         assertThat(group.withShares(List.of()).maintenance()).containsExactly("c");
         assertThat(group.on(group.terms().of("a", List.of("a", "b"))).maintenance())
@@ -102,7 +102,7 @@ class PlacementChangeTest {
     }
 
     @Test
-    void groupsGoHomeFirstAndNeverToAMemberInMaintenance() {
+    void prefersHomeAndSkipsMembersInMaintenance() {
         GroupDefinition group = Sample.members("a", "b", "c", "d");
         GroupDefinition homeOnD =
                 group.on(group.terms().of("d", group.members())).withMaintenance("b", true);
@@ -110,7 +110,7 @@ class PlacementChangeTest {
     }
 
     @Test
-    void aLeaseWithoutAWitnessIsReportedAsAnOutage() {
+    void warnsOfOutageForLeaseWithoutWitness() {
         Optional<Lease> lease = Optional.of(new Lease(5));
         assertThat(MaintenanceRules.outages(GROUP.withLease(lease), "a"))
                 .singleElement()
@@ -120,7 +120,7 @@ class PlacementChangeTest {
     }
 
     @Test
-    void anOlderAgentMustBeUpgradedFirst() {
+    void requiresUpgradeOfOlderAgent() {
         List<Views.SurveyView> surveys = List.of(
                 new Views.SurveyView(
                         "a", List.of(), List.of(), false, List.of(), List.of(), Feature.supported(), List.of()),

@@ -41,14 +41,14 @@ import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
 
-/** The lease and the witnesses of a served group change: the order in which that is safe. */
+/** The safe order of steps for changing the lease and witnesses of a served group. */
 @Timeout(20)
 class QuorumChangeTest {
     private static final Member A = member("a");
     private static final Member B = member("b");
     private static final Operator ROOT = new Operator(0, "root", "");
 
-    /** a holds, has heard b, and is told to change; what it knows then. */
+    /** Appliance a is active, has a heartbeat from b, and receives a change request. */
     private static final class Change {
         final GroupDefinition before;
         final GroupDefinition both;
@@ -73,7 +73,7 @@ class QuorumChangeTest {
             return after(state, last).definition().orElseThrow();
         }
 
-        /** What is to be served from now on, if that is to change. */
+        /** The plan of the requested adjustment, if any. */
         Optional<Plan> adjusts() {
             return last.acts().stream()
                     .filter(act -> act instanceof MemberEffect.Saga s && s.order() instanceof SagaRequest.Adjust)
@@ -100,20 +100,20 @@ class QuorumChangeTest {
     }
 
     @Test
-    void bothHoldUntilTheOtherOfAPairKnows() {
+    void appliesOldAndNewSettingsUntilPeerConfirms() {
         Change c = new Change(NONE, witness(0));
         assertThat(c.now()).isEqualTo(c.both);
         assertThat(c.now().agreed()).containsExactly(NONE, witness(0));
-        assertThat(sent(c.last, "w")).as("whoever is to vote is told").isNotEmpty();
+        assertThat(sent(c.last, "w")).as("the new voter is notified").isNotEmpty();
         assertThat(c.last.acts())
                 .contains(new MemberEffect.Show(
                         "op",
                         new Progress(
                                 "change", "terms", "Confirm the quorum settings with the voters", "running", 0, "")));
         assertThat(c.adjusts()).isEmpty();
-        // one that does not know it yet
+        // b does not have the new definition yet
         assertThat(c.then(11_000, confirms("b", c.before, 10_900)).adjusts()).isEmpty();
-        // the new one is none of those who voted
+        // w is not a voter under the old settings
         assertThat(c.then(11_100, confirms("w", c.both, 11_000)).adjusts()).isEmpty();
         assertThat(c.then(11_200, confirms("b", c.both, 11_100)).adjusts()).isPresent();
         c.then(11_300, adjusted(c.last.memory(), ""));
@@ -121,9 +121,12 @@ class QuorumChangeTest {
         assertThat(answer(c.last).exit()).isEqualTo(ExitCode.DONE);
     }
 
-    /** One that was cut off as it settled has a newer definition than all others; whoever holds the group next, too. */
+    /**
+     * An appliance that was partitioned while it completed the change has a newer definition than its peers. The next
+     * active appliance must supersede it.
+     */
     @Test
-    void whatIsChangedBackUnderTheNextClaimIsNewerThanWhatWasSettledUnderTheLast() {
+    void givesChangeUnderNewerClaimHigherVersion() {
         Change c = new Change(NONE, witness(0));
         GroupDefinition settled = c.both.settled();
         OneMember b = OneMember.serving("b", c.both, B2);
@@ -134,9 +137,9 @@ class QuorumChangeTest {
         assertThat(back.version()).isGreaterThan(settled.version());
     }
 
-    /** By then two would make another definition of the same version. */
+    /** Otherwise two appliances could create different definitions with the same version. */
     @Test
-    void whoNoLongerHoldsTheGroupChangesNothing() {
+    void abortsChangeAfterLosingClaim() {
         for (boolean settling : List.of(true, false)) {
             Change c = new Change(settling ? NONE : lease(5), settling ? witness(0) : NONE);
             if (!settling) {
@@ -153,12 +156,12 @@ class QuorumChangeTest {
     }
 
     @Test
-    void aGateIsMadeOnceItIsKnownAndBeforeItIsReliedOn() {
+    void installsLeaseGateAfterConfirmationAndBeforeBinding() {
         Change c = new Change(NONE, lease(5));
-        assertThat(passes(c.last)).as("so that it is open when it is made").isNotEmpty();
+        assertThat(passes(c.last)).as("the gate must be open when it is installed").isNotEmpty();
         assertThat(c.last.events()).noneMatch(e -> e instanceof sfo.protocol.events.GroupEvent.Leased);
         c.then(10_200, confirms("b", c.both, 10_100));
-        assertThat(c.state.leased()).as("not bound by a gate that is not there").isNotEqualTo(A1);
+        assertThat(c.state.leased()).as("not bound before the gate exists").isNotEqualTo(A1);
         assertThat(c.adjusts())
                 .hasValueSatisfying(plan -> assertThat(gated(plan)).isTrue());
         c.then(10_300, adjusted(c.last.memory(), ""));
@@ -166,7 +169,7 @@ class QuorumChangeTest {
     }
 
     @Test
-    void aGateGoesOnlyWhenNobodyReliesOnItAnyMore() {
+    void removesLeaseGateOnlyAfterPeerConfirms() {
         Change c = new Change(lease(5), NONE);
         assertThat(c.adjusts()).isEmpty();
         assertThat(c.now().gated()).isTrue();
@@ -176,18 +179,18 @@ class QuorumChangeTest {
     }
 
     @Test
-    void aShorterLeaseIsAgreedOnceWhatWasPassedByTheLongerOneHasRunOut() {
+    void completesShorterLeaseOnlyAfterLongerOneExpires() {
         Change c = new Change(lease(20), lease(5));
         c.then(11_000, confirms("b", c.both, 10_900));
-        assertThat(passes(c.last)).as("20 s were passed at 9.9").isEmpty();
+        assertThat(passes(c.last)).as("a 20 s lease was granted at 9.9 s").isEmpty();
         assertThat(c.adjusts()).isEmpty();
         assertThat(c.then(29_999, confirms("b", c.both, 29_900)).adjusts()).isEmpty();
-        assertThat(passes(c.last)).as("the shorter one").containsExactly(34_900_000_000L);
+        assertThat(passes(c.last)).as("the shorter lease").containsExactly(34_900_000_000L);
         assertThat(c.then(30_000, confirms("b", c.both, 29_950)).adjusts()).isPresent();
     }
 
     @Test
-    void aLongerLeaseIsPassedOnceItIsWaitedFor() {
+    void usesLongerLeaseOnlyAfterPeerConfirms() {
         Change c = new Change(lease(5), lease(20));
         c.then(11_000, confirms("b", c.before, 10_900));
         assertThat(passes(c.last)).containsExactly(15_900_000_000L);
@@ -197,7 +200,7 @@ class QuorumChangeTest {
     }
 
     @Test
-    void whoWaitsDoesSoForTheLongerOne() {
+    void waitsForLongerLeaseDuringChange() {
         for (GroupDefinition both :
                 List.of(group(lease(5)).towards(lease(20)), group(lease(20)).towards(lease(5)))) {
             GroupState state = heldByA(both);
@@ -214,7 +217,7 @@ class QuorumChangeTest {
     }
 
     @Test
-    void itIsRefusedWhereTheOtherIsNotHeardAndTakenBackWhereItDoesNotConfirm() {
+    void refusesChangeWithoutMajorityAndRollsBackIfUnconfirmed() {
         GroupState alone = servedByA(group(NONE));
         OperatorRequest change = new OperatorRequest.Change(d -> d.towards(witness(0)), "changed", ROOT);
         Decision refused = MemberRules.on(A, alone, Memory.fresh(0), at(0), new Input.Wanted("op", change));
@@ -241,9 +244,9 @@ class QuorumChangeTest {
                 d -> d.towards(d.terms().of("c", List.of("c", "b"))), "changed", ROOT, override);
     }
 
-    /** b holds the group after a's death, which nobody but b knows of. */
+    /** b is active after a's failure, which only b knows of. */
     @Test
-    void aMemberThatIsGoneForGoodIsReplacedAgainstAMajorityOnlyByAnOverrideThatIsKept() {
+    void replacesMemberWithoutMajorityOnlyByRecordedOverride() {
         OneMember b = OneMember.serving("b", group(NONE).under(2), B2);
         b.wants(replaceA(Optional.empty()));
         assertThat(b.noMajority()).contains("not responding: a");
@@ -261,22 +264,22 @@ class QuorumChangeTest {
     }
 
     @Test
-    void anOverrideThatWasNotNeededIsNotKept() {
+    void doesNotRecordUnneededOverride() {
         OneMember b = OneMember.serving("b", group(NONE).under(2), B2);
         b.hears(b.standsBy("a")).wants(replaceA(Optional.of("a burnt down")));
         GroupDefinition both = b.state.definition().orElseThrow();
         assertThat(both.agreed()).hasSize(2);
         b.at(100).hears(b.standsBy("a"));
-        assertThat(b.state.definition()).as("c does not know it yet").contains(both);
+        assertThat(b.state.definition()).as("c does not have the definition yet").contains(both);
         b.at(200).hears(b.standsBy("c")).adjusted("files-2", "");
         assertThat(b.answer().exit()).isEqualTo(ExitCode.DONE);
         assertThat(b.state.definition()).contains(both.settled());
         assertThat(b.state.overridden()).isEmpty();
     }
 
-    /** It may have held the group before: what it remembers of that counts for nothing then. */
+    /** The replaced member may have been active before. Its old claim no longer counts. */
     @Test
-    void whoWasReplacedWhileItWasAwayIsToldSoAndServesNothing() {
+    void notifiesReplacedMemberWhichThenStaysIdle() {
         GroupDefinition before = group(NONE);
         GroupDefinition after =
                 before.under(2).towards(NONE.of("c", List.of("c", "b"))).settled();
@@ -289,14 +292,14 @@ class QuorumChangeTest {
         assertThat(a.standing()).isEqualTo(GroupRules.Standing.STANDS_BY);
         assertThat(GroupRules.held(a.state, "a")).isEmpty();
         a.at(1_000).tick();
-        assertThat(a.acts(MemberEffect.Send.class)).as("it votes no more").isEmpty();
+        assertThat(a.acts(MemberEffect.Send.class)).as("a no longer votes").isEmpty();
         a.wants(OneMember.failover());
         assertThat(a.answer()).satisfies(Says.answer(ExitCode.USAGE, "\"files\" does not exist on a"));
     }
 
-    /** The others may have lost their journals, or not have heard yet that it ended. */
+    /** The peers may have lost their journals or missed the change. */
     @Test
-    void whoIsNoMemberAnyMoreSaysSoToThoseWhoCountOnIt() {
+    void sendsDefinitionToPeersUnawareOfItsRemoval() {
         GroupDefinition before = group(NONE);
         GroupDefinition after = before.towards(NONE.of("a", List.of("a", "c"))).settled();
         OneMember b = OneMember.of("b", after, A1);
@@ -311,32 +314,32 @@ class QuorumChangeTest {
                 .isEmpty();
     }
 
-    /** It was to be one, was voted for, and then it was not to be one: nobody else would ever give that claim back. */
+    /** d won a vote while it was being added, and the change was reverted. Only d can return that claim. */
     @Test
-    void whoIsTakenForTheHolderAndIsNoMemberGivesTheGroupBack() {
+    void returnsClaimOwnedByNonMember() {
         GroupDefinition now = group(NONE);
         Claim voted = Sample.claim(2, "d");
         OneMember b = OneMember.of("b", now, voted).tick();
-        assertThat(sentTo(b, "d")).as("it is told what it is taken for").isTrue();
+        assertThat(sentTo(b, "d")).as("d is told that the claim names it").isTrue();
         OneMember d = OneMember.of("d", now, A1).hears(b.beat("d"));
         assertThat(d.state.claim().appliance()).isEqualTo("a");
         assertThat(d.state.claim().outranks(voted)).isTrue();
         assertThat(d.sent())
                 .containsExactly(
                         new MemberEffect.Send("b", new GroupMessage.Definition("d", "files", now, d.state.claim())));
-        assertThat(d.hears(b.beat("d")).events()).as("once").isEmpty();
-        assertThat(d.sent()).as("until that is known").hasSize(1);
+        assertThat(d.hears(b.beat("d")).events()).as("returned once").isEmpty();
+        assertThat(d.sent()).as("resent until b knows the new claim").hasSize(1);
         OneMember c = OneMember.of("d", now, Sample.claim(1, "c")).hears(b.beat("d"));
         assertThat(c.state.claim().appliance())
-                .as("the home, where it was nobody's")
+                .as("returned to the home if no member had the claim")
                 .isEqualTo("a");
         OneMember replaced = OneMember.of("d", now, voted).hears(b.beat("d"));
         assertThat(replaced.state.claim().appliance()).isEqualTo("a");
     }
 
-    /** It was cut off, and served on; what it hears first is that it is no member any more. */
+    /** Appliance a kept serving while partitioned. The first message it receives says that it was removed. */
     @Test
-    void whoWasReplacedWhileItServedPutsDownWhatItServed() {
+    void releasesGroupWhenReplacedWhileServing() {
         for (String boot : List.of("boot", "next")) {
             putsDownWhatItServed(boot);
         }
@@ -352,7 +355,7 @@ class QuorumChangeTest {
         assertThat(a.state.claim()).isEqualTo(B2);
         assertThat(a.told("files-1"))
                 .containsExactly(new SagaInput.Release("group files is now claimed by " + B2.tag()));
-        // its agent died before that was done
+        // the agent crashes before the release finishes
         a.restarted().on(new Input.JournalRead());
         assertThat(a.orders()).isNotEmpty();
         a.stored(n -> new GroupEvent.Released(n, "released", Sample.NOON))
@@ -367,7 +370,7 @@ class QuorumChangeTest {
     }
 
     @Test
-    void aGateThatCannotBeMadeLeavesTheFormerTerms() {
+    void keepsFormerSettingsWhenLeaseGateFails() {
         Change c = new Change(NONE, lease(5));
         c.then(10_200, confirms("b", c.both, 10_100));
         c.then(10_300, adjusted(c.last.memory(), "no such hook"));
@@ -377,7 +380,7 @@ class QuorumChangeTest {
     }
 
     @Test
-    void backToTheFormerTermsGoesTheGateFirst() {
+    void restoresLeaseGateBeforeRevertingSettings() {
         GroupDefinition both = group(lease(5)).towards(NONE);
         GroupState state = servedByA(both);
         OperatorRequest back = new OperatorRequest.Change(d -> d.towards(lease(5)), "changed", ROOT);
@@ -394,7 +397,7 @@ class QuorumChangeTest {
     }
 
     @Test
-    void whoeverServesNextGoesOnWithIt() {
+    void continuesPendingChangeOnNextActiveAppliance() {
         GroupDefinition both = group(NONE).towards(witness(0));
         Decision heard = MemberRules.on(A, servedByA(both), Memory.fresh(0), at(1_000), confirms("b", both, 900));
         assertThat(heard.acts())
@@ -404,7 +407,7 @@ class QuorumChangeTest {
     }
 
     @Test
-    void theSameTypedOnceMoreWaitsForWhatIsOnItsWay() {
+    void waitsForPendingChangeWhenRequestIsRepeated() {
         GroupDefinition both = group(NONE).towards(witness(0));
         OperatorRequest again = new OperatorRequest.Change(d -> d.towards(witness(0)), "changed", ROOT);
         Decision asked = MemberRules.on(A, servedByA(both), Memory.fresh(0), at(1_000), new Input.Wanted("op", again));
@@ -414,16 +417,16 @@ class QuorumChangeTest {
         assertThat(heard.acts())
                 .anyMatch(act -> act instanceof MemberEffect.Saga s && s.order() instanceof SagaRequest.Adjust);
 
-        // what is so may still be served otherwise, by a failover's own MAC: it is served again
+        // an unchanged definition is applied again, because a failover may have used a different MAC
         GroupState settled = servedByA(both.settled());
         Decision so = MemberRules.on(A, settled, Memory.fresh(0), at(1_000), new Input.Wanted("op", again));
         assertThat(so.acts())
                 .anyMatch(act -> act instanceof MemberEffect.Saga s && s.order() instanceof SagaRequest.Adjust);
     }
 
-    /** Else it would wait for them, and take them back in the end. */
+    /** Otherwise the request would wait for the quorum change and finally roll it back. */
     @Test
-    void aShareThatIsSetToWhatItIsHasNothingToDoWithTermsOnTheirWay() {
+    void completesNoOpShareChangeDuringQuorumChange() {
         GroupDefinition both = group(NONE).towards(witness(0));
         OperatorRequest same = new OperatorRequest.Change(d -> d.withShares(d.shares()), "changed", ROOT);
         Decision asked = MemberRules.on(A, servedByA(both), Memory.fresh(0), at(1_000), new Input.Wanted("op", same));
@@ -434,7 +437,7 @@ class QuorumChangeTest {
     }
 
     @Test
-    void aFailedChangeOfSomethingElseLeavesTheTermsOnTheirWay() {
+    void keepsPendingQuorumChangeWhenOtherChangeFails() {
         GroupDefinition both = group(NONE).towards(witness(0));
         OperatorRequest shares = new OperatorRequest.Change(d -> d.withShares(List.of()), "changed", ROOT);
         Decision begun = MemberRules.on(A, servedByA(both), Memory.fresh(0), at(1_000), new Input.Wanted("op", shares));
@@ -445,7 +448,7 @@ class QuorumChangeTest {
     }
 
     @Test
-    void anAgentThatNamesNoVersionFindsNoVoteWhereThereAreWitnesses() {
+    void rejectsUnversionedProposalInGroupWithWitness() {
         GroupState state = heldByA(group(witness(0)));
         Input old = new Input.Heard(new GroupMessage.Propose("b", "files", B2, 0, ""));
         Decision asked = MemberRules.on(member("w"), state, Memory.fresh(0), at(0), old);
@@ -453,7 +456,7 @@ class QuorumChangeTest {
     }
 
     @Test
-    void nobodyVotesByAnotherDefinitionThanHisOwn() {
+    void rejectsProposalWithDifferentDefinitionVersion() {
         GroupDefinition mine = group(witness(0));
         GroupState state = heldByA(mine);
         Member w = member("w");
@@ -474,7 +477,7 @@ class QuorumChangeTest {
     }
 
     @Test
-    void aFailoverThatWasBegunByAnOlderDefinitionIsGivenUp() {
+    void abortsFailoverStartedUnderOlderDefinition() {
         GroupState state = heldByA(group(NONE));
         Decision begun = MemberRules.on(B, state, Memory.fresh(0), at(0), new Input.Wanted("w", failover()));
         GroupDefinition both = group(NONE).towards(witness(0));

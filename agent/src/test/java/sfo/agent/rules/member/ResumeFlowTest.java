@@ -34,7 +34,7 @@ import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.peer.Hello;
 import sfo.protocol.plan.Facts;
 
-/** I7: served again when that is confirmed, on an operator's word, or after an undo that came to nothing; and resolve. */
+/** Invariant I7: a group resumes after confirmation, on request, or after a failed undo. Also covers resolve. */
 @Timeout(20)
 class ResumeFlowTest {
     private static final Claim A1 = claim(1, "a");
@@ -43,7 +43,7 @@ class ResumeFlowTest {
     private static final OperatorRequest RESUME = new OperatorRequest.Resume(OneMember.ROOT);
     private static final OperatorRequest.Resolve RESOLVE = new OperatorRequest.Resolve(OneMember.ROOT);
 
-    /** The holder, after a boot. */
+    /** The active appliance after a reboot. */
     private static OneMember back() {
         return OneMember.serving("a", GROUP, A1).booted("next").at(1_000);
     }
@@ -52,10 +52,10 @@ class ResumeFlowTest {
         return new Input.Claims("w", said);
     }
 
-    // --- by itself
+    // --- automatic resume
 
     @Test
-    void aConfirmedHolderServesUnderItsClaim() {
+    void resumesUnderSameClaimOnceConfirmed() {
         OneMember a = back();
         assertThat(a.waitsFor()).contains("another member to confirm", "sfo resume files");
         a.hears(a.standsBy("b"));
@@ -66,11 +66,11 @@ class ResumeFlowTest {
         assertThat(open.by()).isEqualTo(new Operator(0, "agent", "b confirmed the claim"));
         assertThat(open.plan().from()).isEqualTo("a");
         assertThat(a.state.claim()).isEqualTo(A1);
-        assertThat(a.state.returnsTo()).as("it is nobody else's").isEmpty();
+        assertThat(a.state.returnsTo()).as("there is no appliance to return the claim to").isEmpty();
     }
 
     @Test
-    void aResumeThatFailsIsTriedAgainEverMoreSeldom() {
+    void retriesFailedResumeWithExponentialBackoff() {
         OneMember a = back();
         long[] waits = {10, 20, 40, 80, 160, 320, 320};
         for (int i = 0; i < waits.length; i++) {
@@ -78,10 +78,10 @@ class ResumeFlowTest {
             a.hears(a.standsBy("b"));
             assertThat(a.opened().saga()).isEqualTo(saga);
             a.ended(saga, OneMember.over(a.saga(saga, Kind.RESUME, "a"), Outcome.UNDONE, "no disk"));
-            assertThat(a.answered()).as("nobody asked").isEmpty();
+            assertThat(a.answered()).as("no request is pending").isEmpty();
             assertThat(a.waitsFor()).contains("failed resume: no disk", "sfo resume files");
             a.at(a.millis + waits[i] * 1_000 - 1).hears(a.standsBy("b"));
-            assertThat(a.orders()).as("%d s are not over", waits[i]).isEmpty();
+            assertThat(a.orders()).as("%d s have not elapsed", waits[i]).isEmpty();
             a.at(a.millis + 1);
         }
         a.hears(a.standsBy("b"));
@@ -89,7 +89,7 @@ class ResumeFlowTest {
         assertThat(a.memory.resumeFailure()).isEmpty();
         assertThat(a.memory.resumesFailed()).isZero();
         assertThat(a.state.servingSaga()).contains("files-1.9");
-        assertThat(a.memory.resumeAfter()).as("at once").isEqualTo(a.millis * 1_000_000);
+        assertThat(a.memory.resumeAfter()).as("the backoff is reset").isEqualTo(a.millis * 1_000_000);
         assertThat(a.waitsFor()).isEmpty();
     }
 
@@ -110,22 +110,22 @@ class ResumeFlowTest {
     }
 
     @Test
-    void whatOnlyAPeerHasIsLeftToAnOperator() {
+    void waitsForOperatorWhenPeerHasStandaloneWrites() {
         OneMember a = back();
         a.hears(a.standsBy("b"));
         a.ended("files-1.2", OneMember.over(a.saga("files-1.2", Kind.RESUME, "a"), Outcome.UNDONE, "no disk"));
         a.at(20_000).hears(hasWritesOfItsOwn(a.standsBy("b").heard()));
-        assertThat(a.orders()).as("it is not tried again").isEmpty();
+        assertThat(a.orders()).as("the resume is not retried").isEmpty();
         assertThat(a.waitsFor()).contains("b has writes that a never received", "sfo resume files");
         OneMember serves = OneMember.serving("a", GROUP, A1);
         serves.hears(hasWritesOfItsOwn(Map.of()));
-        assertThat(serves.waitsFor()).as("it serves").isEmpty();
+        assertThat(serves.waitsFor()).as("a is already serving").isEmpty();
     }
 
-    // --- by an operator
+    // --- manual resume
 
     @Test
-    void anOperatorsResumeAsksAllOthersFirst() {
+    void queriesAllPeersBeforeManualResume() {
         OneMember a = back().wants(RESUME);
         assertThat(a.acts()).containsExactly(new MemberEffect.AskClaims("w", List.of("b")));
         a.on(claims(Map.of()));
@@ -137,7 +137,7 @@ class ResumeFlowTest {
     }
 
     @Test
-    void whoIsHeldElsewhereOrServesIsNotResumed() {
+    void refusesResumeWhenClaimedElsewhereOrAlreadyServing() {
         OneMember a = back().wants(RESUME).on(claims(Map.of("b", new Hello.GroupClaim("files", 3, B2, true))));
         assertThat(a.answer()).satisfies(Says.refusedFor("HELD-ELSEWHERE", "serving", "on b, run: sfo status files"));
         assertThat(a.orders()).isEmpty();
@@ -151,7 +151,7 @@ class ResumeFlowTest {
     }
 
     @Test
-    void answersThatComeTooLateResumeNothing() {
+    void doesNotResumeOnStaleClaimResponses() {
         assertThat(back().on(claims(Map.of())).acts()).isEmpty();
         OneMember other = back().wants(RESUME).on(new Input.Claims("another", Map.of()));
         assertThat(other.acts()).isEmpty();
@@ -170,7 +170,7 @@ class ResumeFlowTest {
     }
 
     @Test
-    void aVolumeThatMetAHigherClaimIsServedOnlyAboveThat() {
+    void resumesAboveHighestClaimOnVolumes() {
         OneMember a = back();
         a.on(new Input.Mirrors(List.of(met(claim(1, "a")), met(claim(4, "b")))));
         a.wants(RESUME).on(claims(Map.of()));
@@ -188,7 +188,7 @@ class ResumeFlowTest {
     }
 
     @Test
-    void withALeaseAnOperatorsResumeClaimsAnew() {
+    void createsNewClaimOnManualResumeUnderLease() {
         OneMember a = OneMember.serving("a", GROUP.withLease(Optional.of(new Lease(5))), A1)
                 .booted("next")
                 .wants(RESUME)
@@ -197,7 +197,7 @@ class ResumeFlowTest {
         assertThat(a.state.claim().appliance()).isEqualTo("a");
         assertThat(a.opened().order().claim()).isEqualTo(a.state.claim());
         assertThat(a.acts(MemberEffect.PassUntil.class))
-                .as("on the operator's word")
+                .as("a manual resume needs no confirmation")
                 .extracting(MemberEffect.PassUntil::nanos)
                 .containsExactly(5_000_000_000L);
     }
@@ -205,13 +205,13 @@ class ResumeFlowTest {
     // --- resolve
 
     @Test
-    void thereHasToBeSomethingToResolve() {
+    void refusesResolveWhenNothingIsWrong() {
         assertThat(OneMember.of("b", GROUP, A1).wants(RESOLVE).answer())
                 .isEqualTo(Answer.refused("there is nothing to resolve in group files", List.of()));
     }
 
     @Test
-    void anAmnesiacVotesOnAnOperatorsWord() {
+    void votesAgainAfterResolveFollowingJournalLoss() {
         OneMember b = OneMember.of("b", GROUP, A1)
                 .stored(n -> new GroupEvent.Abstained(n, "", NOON))
                 .wants(RESOLVE);
@@ -220,7 +220,7 @@ class ResumeFlowTest {
     }
 
     @Test
-    void aConflictIsResolvedByAClaimOfThisAppliance() {
+    void resolvesConflictWithNewLocalClaim() {
         OneMember b = OneMember.of("b", GROUP, A1)
                 .stored(n -> new GroupEvent.ConflictFound(n, claim(1, "b"), NOON))
                 .wants(RESOLVE);
@@ -235,7 +235,7 @@ class ResumeFlowTest {
     }
 
     @Test
-    void aStuckOperationIsClosedOnceItHasEndedAndItsClaimGoesBack() {
+    void closesStuckOperationOnlyAfterItEndsAndReturnsClaim() {
         OneMember b = OneMember.of("b", GROUP, B2)
                 .stored(n -> new GroupEvent.OperationOpened(n, "files-2", Optional.of("a"), NOON));
         b.wants(RESOLVE);
@@ -246,7 +246,7 @@ class ResumeFlowTest {
         assertThat(b.events()).isEmpty();
 
         b.on(new Input.SagaIs("w", RESOLVE, "files-2", OneMember.over(running, Outcome.DONE, "")));
-        assertThat(b.answer().exit()).as("it is about to go back").isEqualTo(ExitCode.BUSY);
+        assertThat(b.answer().exit()).as("the saga is about to roll back").isEqualTo(ExitCode.BUSY);
 
         b.on(new Input.SagaIs("w", RESOLVE, "files-2", OneMember.over(running, Outcome.NEEDS_ATTENTION, "")));
         assertThat(b.answer()).satisfies(Says.answer(ExitCode.DONE, "files-2 is closed"));
@@ -261,14 +261,14 @@ class ResumeFlowTest {
     }
 
     @Test
-    void whatItServedIsReleasedWithIt() {
+    void releasesGroupWhenClosingItsStuckSaga() {
         OneMember b = OneMember.serving("b", GROUP, B2)
                 .stored(n -> new GroupEvent.OperationReopened(n, "files-2", "undo", NOON));
         SagaState stuck = OneMember.over(b.saga("files-2", Kind.FAILOVER, "a"), Outcome.NEEDS_ATTENTION, "");
         b.on(new Input.SagaIs("w", RESOLVE, "files-2", stuck));
         assertThat(b.state.servingSaga()).isEmpty();
         assertThat(b.events()).contains(new GroupEvent.Released(7, "resolved by root", NOON));
-        assertThat(b.state.claim()).as("it is nobody else's to go back to").isEqualTo(B2);
+        assertThat(b.state.claim()).as("there is no appliance to return the claim to").isEqualTo(B2);
 
         OneMember other = OneMember.serving("b", GROUP, B2)
                 .stored(n -> new GroupEvent.OperationOpened(n, "files-9", Optional.empty(), NOON));
@@ -277,7 +277,7 @@ class ResumeFlowTest {
     }
 
     @Test
-    void nothingIsClosedWhileAnOperatorStillWaitsForIt() {
+    void refusesResolveWhileRequestIsPending() {
         OneMember b = OneMember.of("b", GROUP, A1).wants(OneMember.failover());
         b.proved(OneMember.failover(), "a");
         b.wants(RESOLVE);
@@ -286,7 +286,7 @@ class ResumeFlowTest {
     }
 
     @Test
-    void aClaimIsGivenBackOnlyByWhomItNames() {
+    void doesNotReturnAnotherAppliancesClaim() {
         OneMember b = OneMember.of("b", GROUP, claim(4, "c"))
                 .stored(n -> new GroupEvent.OperationOpened(n, "files-2", Optional.of("a"), NOON));
         b.on(new Input.SagaIs("w", RESOLVE, "files-2", SagaState.EMPTY));
@@ -295,7 +295,7 @@ class ResumeFlowTest {
     }
 
     @Test
-    void whoIsGivenAClaimBackUnderALeaseIsBoundByIt() {
+    void bindsReturnedClaimToLease() {
         OneMember b = OneMember.of("b", GROUP.withLease(Optional.of(new Lease(5))), B2)
                 .stored(n -> new GroupEvent.OperationOpened(n, "files-2", Optional.of("a"), NOON));
         b.ended("files-2", Kind.FAILOVER, "a", Outcome.UNDONE, "no");
@@ -303,10 +303,10 @@ class ResumeFlowTest {
         assertThat(b.state.claim().appliance()).isEqualTo("a");
     }
 
-    // --- what never began
+    // --- operations that never started
 
     @Test
-    void anOperationThatNeverBeganGivesItsClaimBackAndAnswers() {
+    void returnsClaimAndAnswersWhenOperationNeverStarted() {
         OneMember b = OneMember.of("b", GROUP, A1).wants(OneMember.failover());
         b.proved(OneMember.failover(), "a");
         b.on(new Input.SagaNeverOpened("files-9"));
@@ -322,7 +322,7 @@ class ResumeFlowTest {
     }
 
     @Test
-    void whatARepairedJournalLacksIsNotTakenForWhatNeverBegan() {
+    void keepsOperationOpenWhenRepairedJournalLacksItsSaga() {
         OneMember b = OneMember.of("b", GROUP, B2)
                 .stored(n -> new GroupEvent.OperationOpened(n, "files-2", Optional.of("a"), NOON))
                 .repaired(NOON);
@@ -335,10 +335,10 @@ class ResumeFlowTest {
                 .contains("repaired journal", "files-2");
     }
 
-    // --- operators' wishes that meet one another, or a journal that fails
+    // --- concurrent requests and journal failures
 
     @Test
-    void oneOperationAtATimeAndTheOtherIsToldWhich() {
+    void rejectsSecondOperationAndNamesRunningOne() {
         OneMember b = OneMember.of("b", GROUP, A1).wants(OneMember.failover());
         assertThat(b.wants(new OperatorRequest.Undo(new Undo("files", false, false), OneMember.ROOT))
                         .answer())
@@ -350,7 +350,7 @@ class ResumeFlowTest {
     }
 
     @Test
-    void whoWaitsForWhatTheJournalDidNotTakeIsAnswered() {
+    void answersPendingRequestAfterJournalWriteFails() {
         OneMember b = OneMember.of("b", GROUP, A1).wants(OneMember.failover()).on(new Input.JournalRead());
         assertThat(b.answer()).satisfies(Says.answer(ExitCode.ROLLED_BACK, "journal", "No changes were made"));
         assertThat(b.memory.operation()).isEmpty();
@@ -358,7 +358,7 @@ class ResumeFlowTest {
         OneMember carried = OneMember.of("b", GROUP, A1).wants(OneMember.failover());
         carried.proved(OneMember.failover(), "a");
         assertThat(carried.on(new Input.JournalRead()).answered())
-                .as("its saga is stored, and tells")
+                .as("the saga is stored and reports the result")
                 .isEmpty();
         carried.state = OneMember.of("b", GROUP, A1).state;
         assertThat(carried.on(new Input.JournalRead()).answer().exit()).isEqualTo(ExitCode.ROLLED_BACK);
@@ -370,7 +370,7 @@ class ResumeFlowTest {
     }
 
     @Test
-    void whatBreaksBeforeItsSagaTouchedNothing() {
+    void reportsNoChangesForErrorBeforeSagaStarts() {
         OneMember b = OneMember.of("b", GROUP, A1).wants(OneMember.failover()).on(new Input.Broke("no memory"));
         assertThat(b.answer()).satisfies(Says.answer(ExitCode.ROLLED_BACK, "no changes", "no memory"));
         OneMember carried = OneMember.of("b", GROUP, A1).wants(OneMember.failover());
@@ -379,16 +379,16 @@ class ResumeFlowTest {
         OneMember changes = OneMember.serving("a", GROUP, A1)
                 .wants(new OperatorRequest.Change(d -> d.withShares(List.of()), "", OneMember.ROOT))
                 .on(new Input.Broke("no memory"));
-        assertThat(changes.acts()).as("its saga tells").isEmpty();
+        assertThat(changes.acts()).as("the saga reports the result").isEmpty();
         assertThat(carried.on(new Input.Stopped()).answer())
                 .satisfies(Says.answer(ExitCode.NEEDS_ATTENTION, "restarted", "sfo status files"));
         assertThat(OneMember.of("b", GROUP, A1).on(new Input.Stopped()).acts()).isEmpty();
     }
 
-    // --- mirrors that an operator wants or does not
+    // --- enabling and disabling mirrors
 
     @Test
-    void whetherAVolumeIsMirroredIsStoredBeforeItIsDoneAndOnce() {
+    void storesMirrorSettingOnceBeforeApplyingIt() {
         Volume tank = Sample.volume("tank");
         OneMember a = OneMember.serving("a", GROUP, A1).on(new Input.MirrorWanted("w", tank, true));
         assertThat(a.events()).isEmpty();
@@ -402,7 +402,7 @@ class ResumeFlowTest {
     }
 
     @Test
-    void aRebootedSagasEndIsOfTheBootInWhichItWasMade() {
+    void attributesSagaResultToBootThatStartedIt() {
         OneMember a = OneMember.of("a", GROUP, A1)
                 .stored(n -> new GroupEvent.OperationOpened(n, "files-1", Optional.empty(), NOON));
         SagaState before = a.saga("files-1", Kind.RESUME, "a");
@@ -411,9 +411,9 @@ class ResumeFlowTest {
         assertThat(a.waitsFor()).startsWith("for another member to confirm");
     }
 
-    /** After a restart of the agent each saga that it asks tells its end once more. */
+    /** After an agent restart, each queried saga reports its result again. */
     @Test
-    void whatEndedLongAgoAndIsToldAgainReleasesNothing() {
+    void ignoresRepeatedResultsOfFinishedSagas() {
         OneMember b = OneMember.serving("b", GROUP, B2);
         b.ended("files-2", Kind.FAILOVER, "a", Outcome.DONE, "");
         assertThat(b.events()).isEmpty();
@@ -423,7 +423,7 @@ class ResumeFlowTest {
     }
 
     @Test
-    void onlyAGroupThatNeverServedIsNoneWhenItsSagaIsUndone() {
+    void doesNotDestroyPreviouslyServedGroupOnRollback() {
         OneMember taken = OneMember.serving("a", GROUP, A1).hears(Sample.serving("b", B2));
         taken.ended("files-1", Kind.START, "a", Outcome.UNDONE, "held by b");
         assertThat(taken.state.destroyed()).isFalse();
@@ -439,7 +439,7 @@ class ResumeFlowTest {
     }
 
     @Test
-    void aFailoverThatClientsMayHaveWrittenByKeepsItsClaim() {
+    void keepsClaimOnRollbackWhenClientsMayHaveWritten() {
         OneMember b = OneMember.of("b", GROUP, B2)
                 .stored(n -> new GroupEvent.OperationOpened(n, "files-2", Optional.of("a"), NOON));
         SagaState open = b.saga("files-2", Kind.FAILOVER, "a")
@@ -450,18 +450,18 @@ class ResumeFlowTest {
     }
 
     @Test
-    void whatAHigherClaimTurnedBackWhileItEndedWellIsServedNoMore() {
+    void stopsServingWhenHigherClaimRevertsCompletedSaga() {
         OneMember a = OneMember.of("a", GROUP, A1)
                 .stored(n -> new GroupEvent.OperationOpened(n, "files-1", Optional.empty(), NOON));
         SagaState running = a.saga("files-1", Kind.RESUME, "a");
         a.hears(Sample.standingBy("b", B2));
-        assertThat(a.told("files-1")).as("it is to go back").hasSize(1);
+        assertThat(a.told("files-1")).as("the saga is told to roll back").hasSize(1);
         a.hears(Sample.standingBy("b", Claim.givenBack(3, "a", "x")));
         a.ended("files-1", OneMember.over(running, Outcome.DONE, ""));
         assertThat(a.standing()).isEqualTo(Standing.HOLDS);
         a.ended("files-1", OneMember.over(running, Outcome.UNDONE, "held by b"));
         assertThat(a.standing())
-                .as("and is served again when that is confirmed")
+                .as("a resumes only after confirmation")
                 .isEqualTo(Standing.UNCONFIRMED);
     }
 }

@@ -22,7 +22,7 @@ class ResyncProgressTest {
     }
 
     @Test
-    void progressCausesOnlyAHeartbeat() {
+    void sendsProgressInHeartbeatWithoutStoringIt() {
         OneMember a = OneMember.serving("a", Sample.group(), A1).on(new Input.Mirrors(List.of(copied(1))));
         a.on(new Input.Mirrors(List.of(copied(2))));
         assertThat(a.events()).isEmpty();
@@ -31,7 +31,7 @@ class ResyncProgressTest {
     }
 
     @Test
-    void theJsonFieldExistsOnlyDuringAResync() {
+    void includesJsonFieldOnlyDuringResync() {
         assertThat(Json.text(SYNCING)).doesNotContain("resync");
         assertThat(Json.MAPPER.valueToTree(copied(2)).path("resync").toString())
                 .isEqualTo("{\"bytesPerSecond\":7,\"doneBytes\":2,\"phase\":\"copying\",\"totalBytes\":100}");

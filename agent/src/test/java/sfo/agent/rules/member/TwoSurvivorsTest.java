@@ -15,7 +15,7 @@ import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.Claim;
 import sfo.protocol.peer.GroupMessage;
 
-/** Five members of which a is dead, and another one claims while b is on its way to: one decision at a time. */
+/** Five members: a is down, and another member claims the group during b's failover. */
 @Timeout(20)
 class TwoSurvivorsTest {
     private static final Claim C2 = Sample.claim(2, "c");
@@ -27,10 +27,10 @@ class TwoSurvivorsTest {
         return b.voting();
     }
 
-    /** What it proves by then is that a is dead, not that c is. */
+    /** b's probe proves that a is down, not that c is. */
     @ParameterizedTest
     @ValueSource(strings = {"", "the operator's word"})
-    void whileItProvesAnotherClaimsAndItsProofIsOfNoUseAnyMore(String override) {
+    void abortsFailoverWhenAnotherMemberClaimsDuringProbe(String override) {
         OperatorRequest.Failover wish = OneMember.failover(Optional.of(override).filter(text -> !text.isEmpty()));
         b.wants(wish).at(100).hears(new GroupMessage.Propose("c", "files", C2));
         assertThat(b.sent())
@@ -44,7 +44,7 @@ class TwoSurvivorsTest {
     }
 
     @Test
-    void whileItAsksForVotesItYieldsToTheHigher() {
+    void yieldsToHigherProposalDuringVote() {
         asksForVotes();
         assertThat(b.proposed()).hasSize(4);
         b.at(600).hears(new GroupMessage.Propose("c", "files", C2));
@@ -52,7 +52,7 @@ class TwoSurvivorsTest {
     }
 
     @Test
-    void whileItAsksForVotesItDoesNotYieldToTheLower() {
+    void doesNotYieldToLowerProposalDuringVote() {
         asksForVotes();
         Claim lower = Sample.claim(2, "a");
         b.at(600).hears(new GroupMessage.Propose("a", "files", lower));
@@ -63,7 +63,7 @@ class TwoSurvivorsTest {
     }
 
     @Test
-    void aMinorityIsRefusedInTheEndAndSaysWhatItTakes() {
+    void refusesMinorityAfterTimeoutAndShowsRequiredVotes() {
         Claim mine = asksForVotes();
         b.at(600).hears(new GroupMessage.Acknowledge("c", "files", mine, mine));
         assertThat(b.events()).isEmpty();
@@ -72,9 +72,9 @@ class TwoSurvivorsTest {
         assertThat(b.answer().reasons().get(0).mend()).contains("--override \"REASON\"");
     }
 
-    /** Its own claim is no other's; and it opens when enough have acknowledged that, not before. */
+    /** b's own claim in a heartbeat is not a competing claim. Only acknowledgements count as votes. */
     @Test
-    void aHeartbeatThatOvertakesAVotersWordIsNoVoteAndStopsNothing() {
+    void continuesVoteWhenHeartbeatOvertakesAcknowledgement() {
         Claim mine = asksForVotes();
         b.at(600)
                 .hears(new GroupMessage.Beat(

@@ -28,7 +28,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 import sfo.protocol.peer.GroupMessage.Beat;
 
-/** What comes before a hand-over: home is back, whole and nothing is lost; and looks at what is served. */
+/** The preconditions of an undo (the home responds and is up to date), and probes of served resources. */
 @Timeout(20)
 class UndoFlowTest {
     private static final Claim B2 = claim(2, "b");
@@ -57,7 +57,7 @@ class UndoFlowTest {
     }
 
     @Test
-    void anUndoBeginsAtOnceWhereBothSidesHaveEverything() {
+    void startsUndoImmediatelyWhenHomeIsUpToDate() {
         OneMember b =
                 b(Sync.REPLICATING).hears(said(home(Sync.REPLICATING, ""))).wants(UNDO);
         assertThat(b.events()).containsExactly(new GroupEvent.OperationReopened(6, "files-2", "undo", NOON));
@@ -68,7 +68,7 @@ class UndoFlowTest {
     }
 
     @Test
-    void anUndoWaitsForWhatIsCopiedAsLongAsThatTakes() {
+    void waitsForResyncWithoutTimeLimit() {
         OneMember b = b(Sync.SYNCING).hears(said(home(Sync.INCONSISTENT, "1"))).wants(UNDO);
         String behind = "volume tank is SYNCING, 5 MiB behind";
         assertThat(b.shown()).containsExactly(new Progress("undo", "resync", "Resync a", "running", 0, behind));
@@ -78,17 +78,17 @@ class UndoFlowTest {
         }
         assertThat(b.shown()).containsExactly(new Progress("undo", "resync", "Resync a", "running", 0, behind));
         b.on(new Input.Mirrors(List.of(mine(Sync.REPLICATING))));
-        assertThat(b.told("files-2")).as("home has not said so yet").isEmpty();
+        assertThat(b.told("files-2")).as("the home has not confirmed it yet").isEmpty();
         b.hears(said(home(Sync.REPLICATING, ""))).at(101_000).tick();
         assertThat(b.told("files-2")).hasSize(1);
         assertThat(b.shown()).containsExactly(new Progress("undo", "resync", "a is up to date", "done", 101_000, ""));
         assertThat(b.at(101_500).tick().answered())
-                .as("it waits for its saga now")
+                .as("the undo now waits for its saga")
                 .isEmpty();
     }
 
     @Test
-    void whereNothingMovesForTwentySecondsItGivesUpAndServesOn() {
+    void abortsUndoAfterTwentySecondsWithoutProgress() {
         OneMember b = b(Sync.SOLO).hears(said(home(Sync.LOST, ""))).wants(undo(true, false));
         assertThat(b.acts()).startsWith(new MemberEffect.AcceptLoss(true));
         for (int seconds = 1; seconds <= 20; seconds++) {
@@ -109,7 +109,7 @@ class UndoFlowTest {
     }
 
     @Test
-    void whatIsSaidOfTheMirrorsIsThatOfThoseWhichAreBehind() {
+    void reportsDetailsOfLaggingMirror() {
         MirrorState well = new MirrorState(
                 "files", "pool", Role.PRIMARY, B2, Sync.REPLICATING, Optional.empty(), 0, "", "all is well");
         OneMember b = OneMember.serving("b", GROUP, B2).on(new Input.Mirrors(List.of(well, mine(Sync.SOLO))));
@@ -119,7 +119,7 @@ class UndoFlowTest {
     }
 
     @Test
-    void whatMovesAtHomeCountsAsMoving() {
+    void countsProgressOnHomeAsResyncProgress() {
         OneMember b = b(Sync.SOLO).hears(said(home(Sync.LOST, "0"))).wants(undo(true, false));
         for (int seconds = 1; seconds <= 60; seconds++) {
             String at = String.valueOf(seconds / 15);
@@ -129,7 +129,7 @@ class UndoFlowTest {
     }
 
     @Test
-    void whatSpeaksAgainstItIsSaidBeforeAndWhileItWaits() {
+    void checksPreconditionsBeforeAndDuringResync() {
         OneMember silent = b(Sync.REPLICATING).wants(UNDO);
         assertThat(silent.answer().text()).contains("cannot undo", "b is still serving");
         assertThat(silent.answer().reasons()).extracting(Reason::code).containsExactly("HOME-SILENT");
@@ -146,9 +146,9 @@ class UndoFlowTest {
         assertThat(diverged.at(1_000).tick().answered()).isEmpty();
     }
 
-    /** Seen where home's disk was busy with a copy of what it alone had: it was silent for four seconds. */
+    /** Observed: the home was silent for four seconds while its disk was busy with a split-brain copy. */
     @Test
-    void aHomeThatFallsSilentWhileItWaitsIsWaitedForLikeAMirror() {
+    void toleratesBriefSilenceOfHomeDuringResync() {
         OneMember b = b(Sync.REPLICATING).hears(said(home(Sync.LOST, ""))).wants(UNDO);
         for (int seconds = 4; seconds <= 20; seconds++) {
             assertThat(b.at(seconds * 1_000L).tick().answered()).isEmpty();
@@ -163,7 +163,7 @@ class UndoFlowTest {
     }
 
     @Test
-    void aHomeThatStaysSilentEndsTheUndo() {
+    void abortsUndoWhenHomeStaysSilent() {
         OneMember b = b(Sync.REPLICATING).hears(said(home(Sync.LOST, ""))).wants(UNDO);
         b.at(4_000).tick();
         b.at(20_500).tick();
@@ -172,16 +172,16 @@ class UndoFlowTest {
     }
 
     @Test
-    void anUndoIsTypedOnTheSurvivorAndOnlyAwayFromHome() {
+    void refusesUndoOnStandbyAndOnHome() {
         assertThat(OneMember.of("b", GROUP, claim(1, "a")).wants(UNDO).answer())
                 .satisfies(Says.refusedFor("WRONG-APPLIANCE", "appliance a"));
         assertThat(OneMember.serving("a", GROUP, claim(1, "a")).wants(UNDO).answer())
                 .isEqualTo(Answer.refused("there is nothing to undo: a is the home of group files", List.of()));
     }
 
-    /** After a resume without what another member has; else nobody could ever mirror to that one again. */
+    /** Needed after a resume without a peer's writes. Otherwise that peer could never be resynced. */
     @Test
-    void atHomeTheWritesThatOnlyOthersHaveCanBeGivenUp() {
+    void discardsPeersWritesOnHomeWithAcceptLoss() {
         OneMember a = OneMember.serving("a", GROUP, claim(1, "a"));
         assertThat(a.wants(undo(true, true)).answer().text()).contains("nothing to undo");
         assertThat(a.acts(MemberEffect.AcceptLoss.class)).isEmpty();
@@ -190,7 +190,7 @@ class UndoFlowTest {
     }
 
     @Test
-    void aDryRunAsksForThePlanAndBeginsNothing() {
+    void onlyRequestsPlanOnDryRun() {
         OneMember b =
                 b(Sync.REPLICATING).hears(said(home(Sync.REPLICATING, ""))).wants(undo(true, true));
         assertThat(b.acts())
@@ -200,7 +200,7 @@ class UndoFlowTest {
     }
 
     @Test
-    void whoLosesTheGroupWhileItWaitsHandsNothingOver() {
+    void abortsUndoWhenClaimIsLostDuringResync() {
         OneMember b = b(Sync.SYNCING).hears(said(home(Sync.INCONSISTENT, ""))).wants(UNDO);
         b.hears(Sample.busy("c", claim(3, "c")));
         b.hears(said(home(Sync.REPLICATING, ""))).on(new Input.Mirrors(List.of(mine(Sync.REPLICATING))));
@@ -209,22 +209,22 @@ class UndoFlowTest {
     }
 
     @Test
-    void anUndoThatIsRolledBackIsAnsweredAsThat() {
+    void reportsRolledBackUndo() {
         OneMember b =
                 b(Sync.REPLICATING).hears(said(home(Sync.REPLICATING, ""))).wants(UNDO);
         b.ended("files-2", Kind.FAILOVER, "a", Outcome.DONE, "");
         assertThat(b.answer().exit()).isEqualTo(ExitCode.ROLLED_BACK);
         assertThat(b.acts(MemberEffect.Down.class))
-                .as("home is back, and lives")
+                .as("the home is alive and is not marked down")
                 .isEmpty();
     }
 
-    // --- looks at what is served
+    // --- resource probes
 
     private static final MemberEffect LOOK = new MemberEffect.Saga("files-2", new SagaRequest.Look());
 
     @Test
-    void aLookIsTakenEachMinuteByWhoeverServesAndIsFree() {
+    void probesResourcesEveryMinuteWhileServingAndIdle() {
         OneMember b = OneMember.serving("b", GROUP, B2);
         assertThat(b.at(4_999).tick().acts()).doesNotContain(LOOK);
         assertThat(b.at(5_000).tick().acts()).contains(LOOK);
@@ -245,7 +245,7 @@ class UndoFlowTest {
     }
 
     @Test
-    void whatIsBrokenIsToldOnceLookedAtSoonAndForgottenWithTheService() {
+    void warnsOnceOfBrokenResourcesAndProbesThemSooner() {
         OneMember b = OneMember.serving("b", GROUP, B2).at(5_000).tick();
         b.on(new Input.SagaLooked("files-2", List.of("x", "y")));
         assertThat(b.acts()).containsExactly(new MemberEffect.Warn("group files: x; y"));
@@ -255,17 +255,17 @@ class UndoFlowTest {
         assertThat(b.at(9_999).tick().acts()).doesNotContain(LOOK);
         assertThat(b.at(10_000).tick().acts()).contains(LOOK);
         b.on(new Input.SagaLooked("files-1", List.of("z")));
-        assertThat(b.memory.broken()).as("another saga's").containsExactly("x", "y");
+        assertThat(b.memory.broken()).as("another saga's result is ignored").containsExactly("x", "y");
         b.on(new Input.SagaLooked("files-2", List.of()));
         assertThat(b.acts()).containsExactly(new MemberEffect.Warn("group files: all resources are online again"));
-        assertThat(b.at(39_999).tick().acts()).as("well again").doesNotContain(LOOK);
+        assertThat(b.at(39_999).tick().acts()).as("healthy again").doesNotContain(LOOK);
         b.on(new Input.SagaLooked("files-2", List.of("x")));
         b.booted("next").tick();
         assertThat(b.memory.broken()).isEmpty();
     }
 
     @Test
-    void onlyABrokenServiceIsTakenDownByAResumeAndServedAgainUnderTheSameClaim() {
+    void restartsBrokenGroupUnderSameClaimOnResume() {
         OneMember b = OneMember.serving("b", GROUP, B2).on(new Input.SagaLooked("files-2", List.of("x")));
         b.wants(new OperatorRequest.Resume(OneMember.ROOT));
         assertThat(b.events()).containsExactly(new GroupEvent.OperationReopened(6, "files-2", "resume", NOON));
@@ -280,9 +280,9 @@ class UndoFlowTest {
         assertThat(b.answer().exit()).isEqualTo(ExitCode.DONE);
     }
 
-    /** By a failure it would wait ever longer before it serves again by itself, and say so. */
+    /** A failure would increase the backoff of automatic resumes and be reported in the status. */
     @Test
-    void thatItWasTakenDownIsNoFailureOfTheResumeByWhichItServed() {
+    void doesNotCountRestartAsFailedResume() {
         OneMember b = OneMember.serving("b", GROUP, B2).on(new Input.SagaLooked("files-2", List.of("x")));
         b.wants(new OperatorRequest.Resume(OneMember.ROOT));
         b.ended("files-2", Kind.RESUME, "b", Outcome.UNDONE, "taken down");
@@ -291,7 +291,7 @@ class UndoFlowTest {
     }
 
     @Test
-    void whoseGroupIsTakenByAnotherWhileItIsTakenDownServesItNotAgain() {
+    void doesNotRestartGroupClaimedByAnotherMember() {
         OneMember b = OneMember.serving("b", GROUP, B2).on(new Input.SagaLooked("files-2", List.of("x")));
         b.wants(new OperatorRequest.Resume(OneMember.ROOT));
         b.hears(Sample.busy("a", claim(3, "a")));

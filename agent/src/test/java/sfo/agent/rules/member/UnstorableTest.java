@@ -13,7 +13,7 @@ import sfo.agent.rules.group.GroupState;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.peer.GroupMessage;
 
-/** On a disk that takes nothing more: what can be done without is not stored, and heartbeats go on. */
+/** When the journal's disk is full, optional events are skipped and heartbeats continue. */
 @Timeout(20)
 class UnstorableTest {
     private static final Instant NOON = Instant.parse("2026-05-04T12:00:00Z");
@@ -39,7 +39,7 @@ class UnstorableTest {
     }
 
     @Test
-    void oneThatFellSilentCountsAsSilentAndHeartbeatsGoOn() {
+    void detectsSilentPeerAndKeepsSendingHeartbeats() {
         Memory heard = on(HELD, Memory.fresh(0), 0, false, beat()).memory();
         assertThat(heard.beats()).containsKey("a");
         Decision silent = on(HELD, heard, 3_001, false, new Input.Tick());
@@ -54,14 +54,14 @@ class UnstorableTest {
     }
 
     @Test
-    void aDeathIsNotStoredButThatOneIsNotDeadAfterAllIs() {
+    void skipsStoringDeathButStoresItsRetraction() {
         Input dead = new Input.LookedAt("a", true, NOON);
         assertThat(on(HELD, Memory.fresh(0), 0, false, dead).events()).isEmpty();
         GroupEvent.LookedAt stored = new GroupEvent.LookedAt(3, "a", true, NOON);
         assertThat(on(HELD, Memory.fresh(0), 0, true, dead).events()).containsExactly(stored);
         Input alive = new Input.LookedAt("a", false, NOON.plusSeconds(1));
         assertThat(on(HELD.apply(stored), Memory.fresh(0), 1_000, false, alive).events())
-                .as("else a replica would count as in sync that is not")
+                .as("otherwise a stale replica would count as up to date")
                 .containsExactly(new GroupEvent.LookedAt(4, "a", false, NOON.plusSeconds(1)));
     }
 }

@@ -18,7 +18,7 @@ import sfo.protocol.model.Terms;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
 
-/** The pair a and b of group "files" with its witness w: who they are, and what they say. */
+/** Test fixtures for group "files" with members a and b and witness w. */
 final class Voting {
     static final Instant NOON = Instant.parse("2026-05-04T12:00:00Z");
     static final Claim A1 = Sample.claim(1, "a");
@@ -48,7 +48,7 @@ final class Voting {
         return new Moment(NOON.plusMillis(millis), millis * 1_000_000, "moment-" + millis, Map.of());
     }
 
-    /** a was given the group, and is known to be bound by a lease, if there is one. */
+    /** Appliance a owns the claim and is known to be bound by the lease, if there is one. */
     static GroupState heldByA(GroupDefinition group) {
         GroupState held = GroupState.EMPTY
                 .apply(new GroupEvent.Defined(1, group, NOON))
@@ -61,7 +61,7 @@ final class Voting {
         return held.apply(new GroupEvent.Serving(held.ordinal() + 1, "files-1", "boot", NOON));
     }
 
-    /** @param heard the mark that it heard last of whoever is told this; empty if none */
+    /** @param heard the last heartbeat mark that the sender received from the recipient; empty if none */
     static Input says(String from, Claim claim, long version, Map<String, String> heard) {
         boolean serves = claim.appliance().equals(from);
         List<MirrorState> mirrors =
@@ -89,7 +89,7 @@ final class Voting {
                 new Requests.Operator(0, "root", ""));
     }
 
-    /** a is dead, and everything is fit. */
+    /** An assessment in which a is down and nothing blocks the failover. */
     static Input assessed(GroupState state) {
         Assessment dead = new Assessment(state.definition().orElseThrow(), "a", List.of(), Optional.empty());
         return new Input.Assessed("w", failover(), Optional.of(dead), "");

@@ -41,7 +41,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.Terms;
 import sfo.protocol.peer.GroupMessage;
 
-/** A witness has a voice like a member's, and no more. */
+/** A witness votes like a member, but never serves the group. */
 @Timeout(20)
 class WitnessTest {
     private static final Member A = member("a");
@@ -60,7 +60,7 @@ class WitnessTest {
     }
 
     @Test
-    void theSurvivorOfAPairNeedsItsWord() {
+    void requiresWitnessVoteForFailoverOfPair() {
         GroupState state = heldByA(group(witness(0)));
         Decision begun = first(B, state, 10_000, new Input.Wanted("w", failover()));
         Decision asks = on(B, state, begun, 10_500, assessed(state));
@@ -91,7 +91,7 @@ class WitnessTest {
     }
 
     @Test
-    void itsWordAloneKeepsTheLeaseOfAHolderWhosePeerIsAway() {
+    void renewsLeaseWithWitnessAloneWhilePeerIsDown() {
         GroupState state = servedByA(group(witness(5)));
         Decision heard = first(A, state, 2_500, says("w", A1, VERSION, Map.of("a", "run:2000000000")));
         assertThat(passes(heard)).containsExactly(7_000_000_000L);
@@ -102,14 +102,14 @@ class WitnessTest {
     }
 
     @Test
-    void itAcknowledgesAClaimOnceTheHolderThatItConfirmedMustHaveStopped() {
+    void votesOnlyAfterConfirmedLeaseExpires() {
         GroupState state = heldByA(group(witness(5)));
         Decision heard = first(W, state, 10_000, says("a", A1, VERSION, Map.of()));
         Claim b2 = Voting.B2;
         Input asked = new Input.Heard(new GroupMessage.Propose("b", "files", b2, VERSION, "run:16000000000"));
         Decision early = on(W, state, heard, 16_249, asked);
         assertThat(sent(early, "b")).containsExactly(new GroupMessage.Acknowledge("w", "files", b2, A1));
-        // it waited for this appliance to be thawed, say
+        // a stale proposal, for example one queued while this appliance was frozen
         assertThat(on(W, state, early, 21_000, asked).events()).isEmpty();
         Decision late = on(W, state, early, 16_250, asked);
         assertThat(after(state, late).claim()).isEqualTo(b2);
@@ -117,7 +117,7 @@ class WitnessTest {
     }
 
     @Test
-    void itConfirmsAHolderThatBootedWhileItsPeerIsAway() {
+    void confirmsRebootedActiveApplianceWhilePeerIsDown() {
         GroupState booted =
                 heldByA(group(witness(0))).apply(new GroupEvent.Serving(3, "files-1", "the boot before", NOON));
         Decision heard = first(A, booted, 1_000, says("w", A1, VERSION, Map.of("a", "run:900000000")));
@@ -131,7 +131,7 @@ class WitnessTest {
                 .noneMatch(act -> act instanceof MemberEffect.Saga s && s.order() instanceof SagaRequest.Open);
     }
 
-    static Stream<OperatorRequest> whatItNeverDoes() {
+    static Stream<OperatorRequest> memberOnlyRequests() {
         UnaryOperator<GroupDefinition> same = d -> d;
         return Stream.of(
                 failover(),
@@ -144,8 +144,8 @@ class WitnessTest {
     }
 
     @ParameterizedTest
-    @MethodSource("whatItNeverDoes")
-    void whatWouldMakeItServeIsRefused(OperatorRequest wish) {
+    @MethodSource("memberOnlyRequests")
+    void refusesMemberOnlyRequests(OperatorRequest wish) {
         Decision decision = first(W, heldByA(group(witness(0))), 0, new Input.Wanted("w", wish));
         assertThat(answer(decision).exit()).isEqualTo(ExitCode.REFUSED);
         assertThat(answer(decision).text()).contains("w is a witness", "on a or b");
@@ -155,16 +155,16 @@ class WitnessTest {
     }
 
     @Test
-    void ofTwoClaimsOfOneGenerationItChoosesNone() {
+    void refusesToResolveConflictingClaims() {
         GroupState state = heldByA(group(witness(0))).apply(new GroupEvent.ConflictFound(3, B1, NOON));
         Decision decision = first(W, state, 0, new Input.Wanted("w", new OperatorRequest.Resolve(ROOT)));
         assertThat(answer(decision).exit()).isEqualTo(ExitCode.REFUSED);
         assertThat(decision.events()).isEmpty();
     }
 
-    /** One of those that it waits for is gone for good. */
+    /** Needed when a voter that the witness waits for is permanently gone. */
     @Test
-    void thatItMayHaveForgottenClaimsAnOperatorResolvesThereToo() {
+    void votesAgainAfterResolveFollowingJournalLoss() {
         GroupState state = heldByA(group(witness(0))).apply(new GroupEvent.Abstained(3, "its journal was lost", NOON));
         Decision decision = first(W, state, 0, new Input.Wanted("w", new OperatorRequest.Resolve(ROOT)));
         assertThat(answer(decision).exit()).isEqualTo(ExitCode.DONE);
@@ -172,7 +172,7 @@ class WitnessTest {
     }
 
     @Test
-    void itLooksAtNobodysDeath() {
+    void doesNotProbeActiveAppliance() {
         GroupState state = heldByA(group(witness(0)));
         assertThat(first(W, state, 0, says("a", A1, VERSION, Map.of())).acts())
                 .noneMatch(MemberEffect.ExpectWord.class::isInstance);
@@ -186,7 +186,7 @@ class WitnessTest {
     }
 
     @Test
-    void oneThatVotedBeforeAbstainsWithoutItsJournalAndOneThatIsNewDoesNot() {
+    void abstainsAfterJournalLossButNotWhenNewlyAdded() {
         Decision lost = first(W, GroupState.EMPTY, 0, told(group(witness(0))));
         assertThat(after(GroupState.EMPTY, lost).abstains()).isTrue();
         Decision fresh = first(W, GroupState.EMPTY, 0, told(group(Voting.NONE).towards(witness(0))));
@@ -200,9 +200,9 @@ class WitnessTest {
         assertThat(b.events()).anyMatch(GroupEvent.CaughtUp.class::isInstance);
     }
 
-    /** What it says from then on confirms the holder; what it hears of a change is no word of the holder. */
+    /** A new witness's heartbeats confirm the active appliance. A received definition is not a heartbeat. */
     @Test
-    void underALeaseOneThatIsNewWaitsAsIfItHadJustHeardTheHolderAndOneThatVotedBeforeDoesNot() {
+    void waitsFullLeaseBeforeVotingOnlyWhenNewlyAdded() {
         GroupDefinition more =
                 group(new Terms(List.of(), Optional.of(new Lease(5)))).towards(witness(5));
         Decision told = first(W, GroupState.EMPTY, 60_000, told(more));
@@ -220,14 +220,14 @@ class WitnessTest {
         assertThat(after(knows, votes).claim()).isEqualTo(Voting.B2);
     }
 
-    /** b asks for its vote, and has heard it a moment ago. */
+    /** A proposal from b, which recently received a heartbeat from the witness. */
     private static Input asked(GroupDefinition by, long heardMillis) {
         return new Input.Heard(
                 new GroupMessage.Propose("b", "files", Voting.B2, by.version(), "run:" + heardMillis * 1_000_000));
     }
 
     @Test
-    void oneThatVotesNoMoreFallsSilentAndComesBackWhenItIsToVoteAgain() {
+    void stopsHeartbeatsWhenRemovedAndResumesWhenAddedAgain() {
         GroupState voted = heldByA(group(witness(0)));
         GroupDefinition without = group(witness(0)).towards(Voting.NONE).settled();
         Decision told = first(W, voted, 0, told(without));
@@ -238,7 +238,7 @@ class WitnessTest {
         assertThat(on(W, out, told, 1_000, new Input.Mirrors(List.of())).acts()).isEmpty();
         assertThat(on(W, out, told, 1_000, says("a", A1, without.version(), Map.of()))
                         .acts())
-                .as("it knows all that it needs")
+                .as("the witness already has the current definition")
                 .isEmpty();
         assertThat(answers(on(W, out, told, 1_000, new Input.Wanted("w", failover()))))
                 .isTrue();
@@ -250,7 +250,7 @@ class WitnessTest {
     }
 
     @Test
-    void aGroupIsMadeOnlyWithItsWord() {
+    void createsGroupOnlyAfterWitnessStoresDefinition() {
         GroupDefinition made = group(witness(0));
         OperatorRequest create = new OperatorRequest.Create(made, ROOT);
         Decision begun = first(A, GroupState.EMPTY, 0, new Input.Wanted("w", create));
