@@ -43,6 +43,9 @@ public final class Simulate implements Callable<Integer> {
             description = "writes down what held, and for each way to break the decisions the first seed that finds it")
     private Optional<Path> page = Optional.empty();
 
+    @Option(names = "--trace", description = "only prints a digest of each schedule, to compare two builds")
+    private boolean trace;
+
     private Simulate() {}
 
     public static void main(String[] words) {
@@ -56,6 +59,10 @@ public final class Simulate implements Callable<Integer> {
         if (seeds < 1) {
             System.err.println("simulate: --seeds " + seeds + ": expected 1 or more");
             return 2;
+        }
+        if (trace) {
+            Trace.of(seed, seeds).forEach(System.out::println);
+            return 0;
         }
         Core core = broken.map(way -> way.core).orElseGet(Core::new);
         if (seeds == 1) {
