@@ -22,7 +22,7 @@ final class AlertCommands extends CommandGroup {
             name = "list",
             description = "List the alerts that are active on this appliance.",
             footer = {"", "Example: sfo alert list"})
-    static final class ListAlerts extends StatusCommands.Look {
+    static final class ListAlerts extends Look {
         @Override
         Answer run() {
             return operations()

@@ -264,7 +264,7 @@ final class AutoCommands extends CommandGroup {
             name = "list",
             description = "List auto-services with their next run time and last result.",
             footer = {"", "Examples:", "  sfo auto list", "  sfo auto list g1 --snap"})
-    static final class ListVerb extends StatusCommands.Look {
+    static final class ListVerb extends Look {
         @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Show only this group.")
         @Nullable
         String group;

@@ -35,7 +35,7 @@ final class BackupCommands extends CommandGroup {
                     "Back up this appliance's configuration and send the backup to every peer. The command returns"
                             + " when each peer has stored it or is found to be unreachable.",
             footer = {"", "Example: sfo backup now"})
-    static final class Now extends StatusCommands.Look {
+    static final class Now extends Look {
         @Override
         Answer run() {
             return session().await(operations().backups().backupNow());
@@ -51,7 +51,7 @@ final class BackupCommands extends CommandGroup {
             name = "list",
             description = "List the backups stored on this appliance and its peers, with their age and validity.",
             footer = {"", "Example: sfo backup list"})
-    static final class ListVerb extends StatusCommands.Look {
+    static final class ListVerb extends Look {
         @Option(names = "--of", paramLabel = "APPLIANCE", description = "Show only the backups of APPLIANCE.")
         String of = "";
 
@@ -67,7 +67,7 @@ final class BackupCommands extends CommandGroup {
     }
 
     /** A backup named by appliance and number. */
-    abstract static class OfOne extends StatusCommands.Look {
+    abstract static class OfOne extends Look {
         @Parameters(index = "0", paramLabel = "APPLIANCE", description = "The appliance that was backed up.")
         String appliance = "";
 
@@ -175,7 +175,7 @@ final class BackupCommands extends CommandGroup {
             name = "verify",
             description = "Verify the checksum, signature and schema of every stored backup.",
             footer = {"", "Example: sfo backup verify"})
-    static final class Verify extends StatusCommands.Look {
+    static final class Verify extends Look {
         @Override
         Answer run() {
             return session().await(operations().backups().verifyBackups());

@@ -20,7 +20,7 @@ import sfo.protocol.model.Invalid;
             CdpCreate.class,
             CdpCommands.Show.class,
             CdpFound.class,
-            GrowCommands.GrowVolume.class,
+            GrowVolume.class,
             CdpCommands.Enable.class,
             CdpCommands.Disable.class,
             CdpCommands.Resync.class,
@@ -87,7 +87,7 @@ final class CdpCommands extends CommandGroup {
             name = "show",
             description = "Show volumes, their replication state, and how long a replica has been out of date.",
             footer = {"", "Examples:", "  sfo cdp show", "  sfo cdp show tank"})
-    static final class Show extends StatusCommands.Look {
+    static final class Show extends Look {
         @Parameters(
                 arity = "0..1",
                 paramLabel = "[GROUP/]VOLUME",

@@ -24,7 +24,7 @@ import sfo.protocol.model.GroupDefinition;
             "Each entry shows the volume that uses it, or the command that adds it to a group. No changes are made."
         },
         footer = {"", "Examples:", "  sfo cdp found g1", "  sfo cdp create g1 --drbd 'web-*'"})
-final class CdpFound extends StatusCommands.Look {
+final class CdpFound extends Look {
     @Parameters(arity = "0..1", paramLabel = "GROUP", description = "The group to which the storage would be added.")
     @Nullable
     String group;

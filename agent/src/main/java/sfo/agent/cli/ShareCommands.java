@@ -182,7 +182,7 @@ final class ShareCommands extends CommandGroup {
             name = "list",
             description = "List SMB shares and NFS exports.",
             footer = {"", "Example: sfo share list g1"})
-    static final class ListVerb extends StatusCommands.Look {
+    static final class ListVerb extends Look {
         @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Show only this group.")
         @Nullable
         String group;

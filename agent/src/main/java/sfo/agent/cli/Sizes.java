@@ -9,6 +9,8 @@ import sfo.protocol.model.Invalid;
 
 /** Parses sizes such as {@code 500GB} or {@code 1.5T} to bytes. Every unit is a power of 1024, however it is spelled. */
 final class Sizes {
+    static final String GROWN_HELP = "The new size, such as 2T, or the amount to add, such as +500G.";
+
     private static final Pattern SIZE =
             Pattern.compile("(\\d+)(?:i?B)?|(\\d+|\\d*\\.\\d+) ?([KMGTP])i?B?", Pattern.CASE_INSENSITIVE);
     private static final long MIB = 1L << 20;
@@ -22,8 +24,13 @@ final class Sizes {
         return text.contains(".") ? bytes - bytes % MIB : bytes;
     }
 
+    /** The size to grow to: absolute, or relative to the current size after a plus sign. */
+    static long grown(String size, long current) {
+        return size.startsWith("+") ? current + increase(size.substring(1)) : volume(size);
+    }
+
     /** An amount to add, rounded down to a whole MiB. */
-    static long increase(String text) {
+    private static long increase(String text) {
         long bytes = parse(text, MIB, "an amount of at least 1M after the plus sign, such as +500G");
         return bytes - bytes % MIB;
     }

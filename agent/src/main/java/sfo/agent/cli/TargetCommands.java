@@ -31,7 +31,7 @@ import sfo.protocol.model.Names;
             TargetCommands.Create.class,
             TargetCommands.ListVerb.class,
             TargetCommands.SetVerb.class,
-            GrowCommands.GrowLun.class,
+            GrowLun.class,
             TargetCommands.Destroy.class
         })
 final class TargetCommands extends CommandGroup {
@@ -189,7 +189,7 @@ final class TargetCommands extends CommandGroup {
             name = "list",
             description = "List iSCSI targets and their LUNs.",
             footer = {"", "Example: sfo target list g1"})
-    static final class ListVerb extends StatusCommands.Look {
+    static final class ListVerb extends Look {
         @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Show only this group.")
         @Nullable
         String group;

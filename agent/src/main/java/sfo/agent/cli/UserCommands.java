@@ -188,7 +188,7 @@ final class UserCommands extends CommandGroup {
             name = "list",
             description = "List a group's users. Only the active appliance can show who has an SMB password.",
             footer = {"", "Example: sfo user list g1"})
-    static final class ListVerb extends StatusCommands.Look {
+    static final class ListVerb extends Look {
         @Parameters(paramLabel = "GROUP", description = "The group's name.")
         String group = "";
 
