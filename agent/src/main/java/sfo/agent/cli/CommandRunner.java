@@ -43,6 +43,29 @@ public final class CommandRunner {
         EXIT_CODES.put("130", "Detached with Ctrl-C; the operation continues in the agent");
     }
 
+    /** In the order of the help. */
+    private static final List<Class<?>> SUBCOMMANDS = Stream.<List<Class<?>>>of(
+                    ApplianceSubcommands.STATUS,
+                    List.of(GroupCommands.class),
+                    FailoverSubcommands.OPERATIONS,
+                    ShareSubcommands.ALL,
+                    List.of(TargetCommands.class),
+                    ServiceSubcommands.ALL,
+                    List.of(CdpCommands.class),
+                    List.of(BackupCommands.class),
+                    FailoverSubcommands.CHECKPOINTS,
+                    ApplianceSubcommands.PLUGINS,
+                    List.of(SwitchCommands.class),
+                    ApplianceSubcommands.ADMINISTRATION,
+                    List.of(
+                            SupportBundleCommand.class,
+                            LauncherCommands.Agent.class,
+                            LauncherCommands.Demo.class,
+                            VersionCommand.class,
+                            HelpCommand.class))
+            .flatMap(List::stream)
+            .toList();
+
     @Command(
             name = "sfo",
             synopsisSubcommandLabel = "COMMAND",
@@ -67,44 +90,6 @@ public final class CommandRunner {
                 "The default control socket is /run/sfo/control.sock. To use another, pass --socket PATH or set"
                         + " SFO_SOCKET.",
                 "NMC syntax also works, such as: setup group simple-failover NAME failover"
-            },
-            subcommands = {
-                StatusCommands.Status.class,
-                StatusCommands.Members.class,
-                StatusCommands.Watch.class,
-                GroupCommands.class,
-                RecoveryCommands.Check.class,
-                RecoveryCommands.PlanVerb.class,
-                DrillCommand.class,
-                FailoverCommand.class,
-                RecoveryCommands.Undo.class,
-                MoveCommands.Move.class,
-                MoveCommands.Adopt.class,
-                MoveCommands.Maintenance.class,
-                RecoveryCommands.Resume.class,
-                RecoveryCommands.Resolve.class,
-                HistoryCommands.History.class,
-                ShareCommands.class,
-                UserCommands.class,
-                DomainCommands.class,
-                TargetCommands.class,
-                UnitCommands.class,
-                AutoCommands.class,
-                CdpCommands.class,
-                BackupCommands.class,
-                HistoryCommands.Checkpoint.class,
-                StatusCommands.Plugin.class,
-                SwitchCommands.class,
-                SetupCommands.Init.class,
-                SetupCommands.Join.class,
-                TokenCommands.class,
-                AlertCommands.class,
-                CertCommands.class,
-                SupportBundleCommand.class,
-                LauncherCommands.Agent.class,
-                LauncherCommands.Demo.class,
-                VersionCommand.class,
-                HelpCommand.class
             })
     static final class Root extends CommandGroup {
         /** Declared for the help page: {@link Aliases} rewrites it to the {@code version} command. */
@@ -217,16 +202,22 @@ public final class CommandRunner {
                 return made;
             }
         };
-        CommandLine root = Stream.of(Root.class.getAnnotation(Command.class).subcommands())
+        CommandLine root = SUBCOMMANDS.stream()
                 .filter(verb -> !argv.isEmpty() && isNamed(verb.getAnnotation(Command.class), argv.get(0)))
                 .findFirst()
                 .map(verb -> new CommandLine(
                                 CommandLine.Model.CommandSpec.create().name("sfo"), factory)
                         .addSubcommand(new CommandLine(verb, factory)))
-                .orElseGet(() -> new CommandLine(Root.class, factory));
+                .orElseGet(() -> wholeTree(factory));
         // "@FILE" is a word like any other: the agent reads no file because an operator's reason begins so
         root.setExpandAtFiles(false);
         adorn(root, width);
+        return root;
+    }
+
+    private static CommandLine wholeTree(CommandLine.IFactory factory) {
+        CommandLine root = new CommandLine(Root.class, factory);
+        SUBCOMMANDS.forEach(subcommand -> root.addSubcommand(new CommandLine(subcommand, factory)));
         return root;
     }
 
