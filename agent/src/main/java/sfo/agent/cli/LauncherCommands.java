@@ -3,6 +3,7 @@ package sfo.agent.cli;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import sfo.agent.cli.command.Subcommand;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 
@@ -12,7 +13,7 @@ final class LauncherCommands {
 
     abstract static class Launched extends Subcommand {
         @Override
-        Answer run() {
+        protected Answer run() {
             return Answer.of(
                     ExitCode.USAGE,
                     "This command cannot run through the control socket. Run it directly with the bin/sfo launcher.");

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import sfo.agent.cli.command.Console;
 import sfo.agent.operations.Operations;
 
 /**

@@ -9,6 +9,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import sfo.agent.cli.command.Console;
+import sfo.agent.cli.command.Session;
 import sfo.agent.operations.Operations;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.peer.RemoteCommand;

@@ -13,6 +13,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import sfo.agent.cli.command.Subcommand;
 import sfo.agent.operations.Operations;
 import sfo.agent.support.BundleSources;
 import sfo.agent.support.SupportBundle;
@@ -58,7 +59,7 @@ final class SupportBundleCommand extends Subcommand {
     String config = DEFAULT_CONFIG;
 
     @Override
-    Answer run() {
+    protected Answer run() {
         BundleSources sources = session().console.isLocal() ? withoutAgent() : inAgent();
         String name = output != null
                 ? output
@@ -125,7 +126,7 @@ final class SupportBundleCommand extends Subcommand {
     }
 
     @Override
-    String render(Object body) {
+    protected String render(Object body) {
         return ((SupportBundle.Summary) body)
                 .missing().stream()
                         .map(item -> "Not collected: " + item.item() + ": " + item.reason() + "\n")

@@ -13,6 +13,8 @@ import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
+import sfo.agent.cli.command.CommandGroup;
+import sfo.agent.cli.command.Subcommand;
 import sfo.agent.operations.Operations;
 import sfo.agent.operations.PeerOperations;
 import sfo.agent.operations.PeerOperations.Outcome;
@@ -67,7 +69,7 @@ final class SwitchCommands extends CommandGroup {
         List<String> words = new ArrayList<>();
 
         @Override
-        Answer run() {
+        protected Answer run() {
             PeerOperations peers = operations().peers();
             List<String> rest = words.subList(1, words.size());
             if (ReadOnlyCommands.allows(words)) {
@@ -151,7 +153,7 @@ final class SwitchCommands extends CommandGroup {
         }
 
         @Override
-        String render(Object body) {
+        protected String render(Object body) {
             return ((List<?>) body)
                     .stream()
                             .map(MemberAnswer.class::cast)

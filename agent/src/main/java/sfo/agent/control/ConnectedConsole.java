@@ -3,7 +3,7 @@ package sfo.agent.control;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import sfo.agent.cli.Console;
+import sfo.agent.cli.command.Console;
 import sfo.protocol.control.Frame;
 
 /** A {@link Console} that sends output and prompts to a control socket client as frames. */

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.agent.cli.CommandRunner;
-import sfo.agent.cli.Console;
+import sfo.agent.cli.command.Console;
 import sfo.agent.cli.render.Render;
 import sfo.agent.operations.Operations;
 import sfo.protocol.control.ExitCode;

@@ -11,6 +11,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import sfo.agent.cli.command.Console;
+import sfo.agent.cli.command.Session;
 import sfo.agent.operations.Operations;
 
 /** An in-memory console. It is interactive if it was given answers. */

@@ -1,0 +1,90 @@
+package sfo.agent.cli.appliance;
+
+import java.util.List;
+import picocli.CommandLine.Command;
+import sfo.agent.cli.command.CommandGroup;
+import sfo.agent.cli.command.Look;
+import sfo.agent.cli.command.Subcommand;
+import sfo.agent.cli.render.Render;
+import sfo.agent.cli.render.Table;
+import sfo.agent.operations.AlertOperations;
+import sfo.agent.rules.alert.ActiveAlert;
+import sfo.agent.rules.alert.Alert;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+
+@Command(
+        name = "alert",
+        description = "List this appliance's alerts, and test their delivery.",
+        subcommands = {AlertCommands.ListAlerts.class, AlertCommands.TestAlerts.class})
+final class AlertCommands extends CommandGroup {
+    private static final String SET_UP =
+            "Set alerts.webhooks, alerts.mail or alerts.command in the settings file, and restart the agent.";
+
+    @Command(
+            name = "list",
+            description = "List the alerts that are active on this appliance.",
+            footer = {"", "Example: sfo alert list"})
+    static final class ListAlerts extends Look {
+        @Override
+        protected Answer run() {
+            return operations()
+                    .alerts()
+                    .active()
+                    .map(active -> Answer.done(active.isEmpty() ? "No alert is active." : "", active))
+                    .orElseGet(() -> Answer.refused("Monitoring is off. " + SET_UP, List.of()));
+        }
+
+        @Override
+        protected String render(Object body) {
+            Table table = new Table("");
+            for (Object one : (List<?>) body) {
+                ActiveAlert active = (ActiveAlert) one;
+                Alert alert = active.alert();
+                table.row(
+                        alert.severity().name(),
+                        alert.summary() + " (for "
+                                + Render.age(active.since(), session().now()) + ")\n" + alert.detail() + "\nrun: "
+                                + alert.command());
+            }
+            return ((List<?>) body).isEmpty()
+                    ? ""
+                    : table.text(session().console.width());
+        }
+    }
+
+    @Command(
+            name = "test",
+            description = "Send a test alert through each configured channel, and show the results.",
+            footer = {"", "Example: sfo alert test"})
+    static final class TestAlerts extends Subcommand {
+        @Override
+        protected Answer run() {
+            List<AlertOperations.Delivery> results =
+                    session().await(operations().alerts().test());
+            long failed =
+                    results.stream().filter(result -> !result.error().isEmpty()).count();
+            if (results.isEmpty()) {
+                return Answer.refused("No alert channel is configured. " + SET_UP, List.of());
+            }
+            return failed == 0
+                    ? Answer.done("Every channel accepted the test alert.", results)
+                    : Answer.of(
+                                    ExitCode.NEEDS_ATTENTION,
+                                    "The test alert failed on " + failed + " of " + results.size() + " channels.")
+                            .with(results);
+        }
+
+        @Override
+        protected String render(Object body) {
+            Table table = new Table("  ");
+            for (Object one : (List<?>) body) {
+                AlertOperations.Delivery result = (AlertOperations.Delivery) one;
+                table.row(
+                        result.error().isEmpty() ? "ok" : "FAIL",
+                        result.channel() + (result.error().isEmpty() ? "" : ": " + result.error()));
+            }
+            return table.text(session().console.width());
+        }
+    }
+}

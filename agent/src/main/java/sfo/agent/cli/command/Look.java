@@ -1,0 +1,58 @@
+package sfo.agent.cli.command;
+
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import sfo.agent.cli.render.Render;
+import sfo.agent.cli.render.StatusPage;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.Invalid;
+
+/** Base class of read-only subcommands: renders a view, and prints only that view with {@code --json}. */
+public abstract class Look extends Subcommand {
+    @Override
+    protected String render(Object body) {
+        return Render.any(body, session().now(), session().console.width());
+    }
+
+    @Override
+    protected boolean onlyBody() {
+        return true;
+    }
+
+    protected final Views.StatusView status(@Nullable String group) {
+        Views.StatusView status = session().await(operations().appliance().status());
+        if (group == null) {
+            return status;
+        }
+        List<Views.GroupView> chosen = status.groups().stream()
+                .filter(g -> g.definition().name().equals(group))
+                .toList();
+        if (chosen.isEmpty()) {
+            throw new Invalid(
+                    "group",
+                    group,
+                    oneOf(
+                            status.groups().stream()
+                                    .map(g -> g.definition().name())
+                                    .toList(),
+                            "sfo group create"));
+        }
+        return new Views.StatusView(
+                status.appliance(), status.version(), status.bootIdentity(), status.members(), chosen);
+    }
+
+    /** The status for output. As JSON, it includes the config backups, which {@link #page} adds to the text. */
+    protected final Views.StatusView shown(@Nullable String group) {
+        return json ? status(group).withBackups(backups().orElse(List.of())) : status(group);
+    }
+
+    protected final String page(Views.StatusView status) {
+        return new StatusPage(status, backups(), verbose, session().now())
+                .text(session().console.width());
+    }
+
+    private Optional<List<Views.BackupView>> backups() {
+        return session().await(operations().backups().listPromptly());
+    }
+}

@@ -1,0 +1,204 @@
+package sfo.agent.cli.command;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+import sfo.agent.cli.render.Render;
+import sfo.agent.operations.Operations;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.Cidr;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Volume;
+
+/** Base class of subcommands: common options and output of the result. An instance handles one request. */
+public abstract class Subcommand implements Callable<Integer> {
+    @Option(
+            names = {"-h", "--help"},
+            usageHelp = true,
+            description = "Show this help and exit.")
+    boolean help;
+
+    @Option(names = "--json", description = "Print the result or error as one line of JSON.")
+    public boolean json;
+
+    @Option(
+            names = {"-y", "--yes"},
+            description = "Answer yes to all confirmation prompts.")
+    public boolean yes;
+
+    @Option(
+            names = {"-v", "--verbose"},
+            description = "Show more detail.")
+    protected boolean verbose;
+
+    @Option(names = "--reason", paramLabel = "TEXT", description = "Record a reason for this action in the history.")
+    String reason = "";
+
+    @Nullable
+    public Session session;
+
+    /** Does it, and says how it ended. */
+    protected abstract Answer run();
+
+    /** The answer's body for people; by default there is none beside the text. */
+    protected String render(Object body) {
+        return "";
+    }
+
+    @Override
+    public final Integer call() {
+        Answer answer = run();
+        if (json) {
+            session()
+                    .json(
+                            onlyBody()
+                                            && answer.exit().code() == 0
+                                            && answer.body().isPresent()
+                                    ? answer.body().get()
+                                    : answer);
+        } else {
+            String body = answer.body().map(this::render).orElse("");
+            session().console.out(body);
+            String end = Render.answer(answer, session().console.width());
+            if (answer.exit().code() == 0) {
+                session().console.out(end);
+            } else {
+                session().console.err(end);
+            }
+        }
+        return answer.exit().code();
+    }
+
+    /** Whether {@code --json} shows the record alone, as those that only look do. */
+    protected boolean onlyBody() {
+        return false;
+    }
+
+    public final Session session() {
+        if (session == null) {
+            throw new IllegalStateException("the command has no session");
+        }
+        return session;
+    }
+
+    public final Operations operations() {
+        return session().operations();
+    }
+
+    public final Requests.Operator operator() {
+        return session().operator(reason);
+    }
+
+    protected final LiveSteps steps() {
+        return new LiveSteps(session().console, json, verbose);
+    }
+
+    /**
+     * Follows an operation of the agent that goes on without its operator.
+     *
+     * @param group empty if it is not known
+     */
+    public final Answer follow(
+            String what,
+            String group,
+            Function<
+                            java.util.function.Consumer<sfo.protocol.control.Progress>,
+                            java.util.concurrent.CompletionStage<Answer>>
+                    operation) {
+        session()
+                .console
+                .onDetach("sfo: detached; the " + what + " continues in the agent. See: sfo status " + group
+                        + "   sfo history " + group);
+        long begun = System.nanoTime();
+        Answer answer = session().follow(operation, steps());
+        String took = Render.millis((System.nanoTime() - begun) / 1_000_000);
+        return json || answer.text().isEmpty()
+                ? answer
+                : new Answer(
+                        answer.exit(), answer.text() + " (" + took + " in total)", answer.reasons(), answer.body());
+    }
+
+    protected final List<Views.GroupView> groups() {
+        return session().await(operations().appliance().status()).groups();
+    }
+
+    /** The group's name: as given, or the only one that there is, or as answered. */
+    protected final String group(@Nullable String given) {
+        if (given != null) {
+            return sfo.protocol.model.Names.name("group", given);
+        }
+        List<String> names = groups().stream().map(g -> g.definition().name()).toList();
+        if (!session().console.canAsk()) {
+            throw new Session.Usage("GROUP is missing: expected " + oneOf(names, "sfo group create"));
+        }
+        return session().ask("group", names.size() == 1 ? names.get(0) : "", name -> {
+            if (!names.contains(name)) {
+                throw new Invalid("group", name, oneOf(names, "sfo group create"));
+            }
+            return name;
+        });
+    }
+
+    protected final Optional<GroupDefinition> definition(String group) {
+        return groups().stream()
+                .map(Views.GroupView::definition)
+                .filter(d -> d.name().equals(group))
+                .findFirst();
+    }
+
+    /** @throws Invalid if this appliance knows no group of that name */
+    public final GroupDefinition known(String group) {
+        return definition(group)
+                .orElseThrow(() -> new Invalid(
+                        "group",
+                        group,
+                        oneOf(groups().stream().map(g -> g.definition().name()).toList(), "sfo group create")));
+    }
+
+    /** The volume's name: as given, or the only one that the group has, or as answered. */
+    protected final String volume(@Nullable String given, GroupDefinition definition) {
+        List<String> there = definition.volumes().stream().map(Volume::name).toList();
+        if (given != null) {
+            return volume(given, there);
+        }
+        if (there.size() == 1) {
+            return there.get(0);
+        }
+        if (there.isEmpty() || !session().console.canAsk()) {
+            throw new Session.Usage("--volume is missing: expected " + oneOf(there, "sfo cdp create"));
+        }
+        return session().ask("volume", "", text -> volume(text, there));
+    }
+
+    private static String volume(String name, List<String> there) {
+        if (!there.contains(name)) {
+            throw new Invalid("volume", name, oneOf(there, "sfo cdp create"));
+        }
+        return name;
+    }
+
+    /** Validates {@code --client} values and converts dotted netmasks to prefix lengths. */
+    protected static List<String> normalizedClients(List<String> clients) {
+        return clients.stream()
+                .map(client -> client.contains("/")
+                        ? client.substring(0, client.indexOf('/') + 1)
+                                + Cidr.parse(client).prefix()
+                        : Cidr.client(client))
+                .toList();
+    }
+
+    public static String oneOf(List<String> names) {
+        return "one of " + String.join(", ", names);
+    }
+
+    /** @param maker the command that makes the first one */
+    protected static String oneOf(List<String> names, String maker) {
+        return names.isEmpty() ? "an existing name, but none exists yet; run: " + maker : oneOf(names);
+    }
+}

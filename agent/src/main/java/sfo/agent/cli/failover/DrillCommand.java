@@ -1,0 +1,39 @@
+package sfo.agent.cli.failover;
+
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+import sfo.agent.cli.command.Subcommand;
+import sfo.agent.cli.render.Table;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.Drill;
+
+@Command(
+        name = "drill",
+        description = {
+            "Test a failover on the standby, without affecting clients.",
+            "The drill mounts point-in-time copies of the replicas, starts the servers in a namespace without a network, reads every share and LUN, checks the file systems and removes everything again. It exits with 4 if a check fails."
+        },
+        footer = {"", "Examples:", "  sfo drill g1", "  sfo group set g1 --drill '0 3 * * 0'"})
+final class DrillCommand extends Subcommand {
+    @Parameters(arity = "0..1", paramLabel = "GROUP", description = "The group's name.")
+    @Nullable
+    String name;
+
+    @Override
+    protected Answer run() {
+        String group = group(name);
+        return follow("drill", group, news -> operations().drills().drill(group, news));
+    }
+
+    @Override
+    protected String render(Object body) {
+        Drill drill = (Drill) body;
+        Table table = new Table("  ");
+        drill.checks().stream()
+                .filter(check -> check.outcome() == Drill.Outcome.SKIPPED)
+                .forEach(check -> table.row("-", check.title() + " (skipped)"));
+        drill.untested().forEach(what -> table.row("-", what));
+        return "\nNot tested:\n" + table.text(session().console.width()) + "\n";
+    }
+}

@@ -1,0 +1,66 @@
+package sfo.agent.cli.failover;
+
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+import sfo.agent.cli.command.CommandGroup;
+import sfo.agent.cli.command.Look;
+import sfo.agent.cli.render.OperationTables;
+import sfo.protocol.control.Answer;
+import sfo.protocol.model.Names;
+
+/** The subcommands that show past operations: history and checkpoint. */
+final class HistoryCommands {
+    private HistoryCommands() {}
+
+    @Command(
+            name = "history",
+            description =
+                    "List past operations, newest first, with user, reason and outcome. -v adds steps and evidence.",
+            footer = {"", "Examples:", "  sfo history", "  sfo history g1 -v"})
+    static final class History extends Look {
+        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Show only this group.")
+        @Nullable
+        String group;
+
+        @Override
+        protected Answer run() {
+            return session()
+                    .await(operations()
+                            .failovers()
+                            .history(Optional.ofNullable(group).map(g -> Names.name("group", g))));
+        }
+
+        @Override
+        protected String render(Object body) {
+            return OperationTables.history(
+                    (List<?>) body, verbose, session().console.width());
+        }
+    }
+
+    @Command(
+            name = "checkpoint",
+            description = "Inspect the host state that was recorded before a failover.",
+            subcommands = CheckpointShow.class)
+    static final class Checkpoint extends CommandGroup {}
+
+    @Command(
+            name = "show",
+            description = {
+                "Show the checkpoint of a group's last failover: the state of the host before each step.",
+                "A rollback or an undo restores this state."
+            },
+            footer = {"", "Example: sfo checkpoint show g1"})
+    static final class CheckpointShow extends Look {
+        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "The group's name.")
+        @Nullable
+        String group;
+
+        @Override
+        protected Answer run() {
+            return session().await(operations().failovers().checkpoint(group(group)));
+        }
+    }
+}

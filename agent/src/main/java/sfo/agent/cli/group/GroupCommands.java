@@ -1,0 +1,377 @@
+package sfo.agent.cli.group;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import sfo.agent.cli.command.CommandGroup;
+import sfo.agent.cli.command.Session;
+import sfo.agent.cli.command.Subcommand;
+import sfo.agent.cli.render.Render;
+import sfo.agent.rules.definition.DefinitionRules;
+import sfo.agent.rules.definition.InterfaceRules;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.FailoverInterface;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.KernelServer;
+import sfo.protocol.model.Mac;
+import sfo.protocol.model.MacChoice;
+
+@Command(
+        name = "group",
+        description =
+                "Manage groups: sets of appliances that can take over the same failover interfaces, volumes and shares.",
+        subcommands = {
+            GroupCommands.Create.class,
+            GroupCommands.Show.class,
+            GroupCommands.SetVerb.class,
+            MembersCommands.Add.class,
+            MembersCommands.Remove.class,
+            MembersCommands.Replace.class,
+            GroupCommands.Destroy.class
+        })
+public final class GroupCommands extends CommandGroup {
+    @Command(
+            name = "create",
+            abbreviateSynopsis = true,
+            description = {
+                "Create a group, verify it on every member and start it on its home appliance.",
+                "The command prompts for missing values, shows a summary and asks for confirmation."
+            },
+            footer = {
+                "",
+                "Specify a NIC as APPLIANCE=DEVICE. The agent creates a macvlan on the device, and the host can"
+                        + " still use it. With \",spare\", the device itself moves into the group's network namespace and"
+                        + " must not be used for anything else.",
+                "",
+                "Examples:",
+                "  sfo group create",
+                "  sfo group create g1 --member a --member b --nic a=eth0 --nic b=eth0 --address 10.77.0.100/24 -y",
+                "  sfo group create g1 --member a --member b --nic a=eth2,spare --nic b=eth2,spare",
+                "      --address 10.77.0.100 --mask 255.255.255.0 --gateway 10.77.0.254 -m 02:77:00:00:01:00",
+                "      --fo1-nic a=eth3 --fo1-nic b=eth3 --fo1-address 10.78.0.100/24"
+            })
+    static final class Create extends Subcommand {
+        @Parameters(
+                arity = "0..1",
+                paramLabel = "NAME",
+                description = "The group's name: up to 32 of the characters a-z, 0-9, - and _.")
+        @Nullable
+        String name;
+
+        @picocli.CommandLine.Mixin
+        GroupForm form = new GroupForm();
+
+        @Override
+        protected Answer run() {
+            GroupDraft draft = new GroupWizard(session(), yes).complete(name, form);
+            GroupDefinition group = draft.checked();
+            session().console.err(Render.summary(group, session().console.width()));
+            draft.notes().forEach(note -> session().console.err(note + "\n"));
+            if (!session().confirmed("Create group " + group.name() + "?", yes)) {
+                return Session.unchanged();
+            }
+            return follow(
+                    "group creation",
+                    group.name(),
+                    news -> operations().groups().createGroup(group, operator(), news));
+        }
+    }
+
+    @Command(
+            name = "show",
+            description = "Show a group's state, members, interfaces, volumes, shares, backups and problems.",
+            footer = {"", "Example: sfo group show g1 -v"})
+    static final class Show extends Subcommand {
+        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "The group's name.")
+        @Nullable
+        String name;
+
+        @Override
+        protected Answer run() {
+            String group = group(name);
+            GroupDefinition definition = known(group);
+            return Answer.done(
+                    "",
+                    groups().stream()
+                            .filter(g -> g.definition().name().equals(definition.name()))
+                            .findFirst()
+                            .orElseThrow());
+        }
+
+        @Override
+        protected String render(Object body) {
+            return Render.groupFully(
+                    (Views.GroupView) body, session().now(), session().console.width());
+        }
+
+        @Override
+        protected boolean onlyBody() {
+            return true;
+        }
+    }
+
+    @Command(
+            name = "set",
+            description = {
+                "Change a group's address, gateway, routes, NICs, MAC address, lease, witnesses, standby, automatic failover, drills or kernel servers, or"
+                        + " remove a volume pattern.",
+                "A change of address, gateway, routes or the active appliance's NIC closes the failover interface"
+                        + " briefly, and is rolled back if it fails. Clients of a removed address must reconnect.",
+                "On a running group, clients can reach a new MAC address as soon as it is announced. After a"
+                        + " lease or witness change, both the old and the new quorum settings apply until a majority of the"
+                        + " voters has the new ones."
+            },
+            footer = {
+                "",
+                "Examples:",
+                "  sfo group set g1 --address 10.88.0.100/24 --gateway 10.88.0.254 --dry-run",
+                "  sfo group set g1 --nic a=bond0 --nic b=bond0",
+                "  sfo group set g1 --slot fo1 --no-gateway",
+                "  sfo group set g1 --lease 10 --witness w",
+                "  sfo group set g1 --lease off --no-witness w",
+                "  sfo group set g1 --replica c",
+                "  sfo group set g1 --auto-failover on",
+                "  sfo group set g1 --drill @weekly",
+                "  sfo group set g1 -m 02:77:00:00:01:00",
+                "  sfo group set g1 -m auto",
+                "  sfo group set g1 -m none --slot fo1",
+                "  sfo group set g1 --kernel nfs",
+                "  sfo group set g1 --no-pattern 'drbd:web-*'"
+            })
+    static final class SetVerb extends Subcommand {
+        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "The group's name.")
+        @Nullable
+        String name;
+
+        @Option(
+                names = {"-m", "--mac"},
+                paramLabel = "MAC|auto|none",
+                arity = "0..1",
+                fallbackValue = "",
+                description =
+                        "Set the failover MAC address. With auto, it is derived from the group's name and members. With"
+                                + " none, each member uses its own.")
+        @Nullable
+        String mac;
+
+        @Option(
+                names = "--slot",
+                paramLabel = "fo0|fo1",
+                description = "The failover interface to change. Default: fo0.")
+        String slot = "fo0";
+
+        @picocli.CommandLine.Mixin
+        InterfaceForm network = new InterfaceForm();
+
+        @picocli.CommandLine.Mixin
+        ProtectionForm protection = new ProtectionForm();
+
+        @picocli.CommandLine.Mixin
+        ServerForm servers = new ServerForm();
+
+        @Option(
+                names = "--lease",
+                paramLabel = "SECONDS|off",
+                description = "Set the isolation lease to 4 to 120 seconds, or disable it with off.")
+        @Nullable
+        String lease;
+
+        @Option(
+                names = "--witness",
+                paramLabel = "APPLIANCE",
+                description = "Add a witness, which votes but never serves the group. Can be repeated.")
+        List<String> more = new ArrayList<>();
+
+        @Option(names = "--no-witness", paramLabel = "APPLIANCE", description = "Remove a witness. Can be repeated.")
+        List<String> fewer = new ArrayList<>();
+
+        @Option(
+                names = "--kernel",
+                paramLabel = "nfs|iscsi",
+                description =
+                        "Use the kernel server (nfsd or LIO) instead of NFS-Ganesha or tgt. The group must not have any"
+                                + " share or target of that protocol yet.")
+        @Nullable
+        String kernel;
+
+        @Option(
+                names = "--no-kernel",
+                paramLabel = "nfs|iscsi",
+                description =
+                        "Use NFS-Ganesha or tgt instead of the kernel server. The group must not have any share or target"
+                                + " of that protocol.")
+        @Nullable
+        String noKernel;
+
+        @Option(
+                names = "--no-pattern",
+                paramLabel = "PATTERN",
+                description =
+                        "Remove a volume pattern stored by the cdp create command. Volumes that it added stay in the group.")
+        @Nullable
+        String pattern;
+
+        @Override
+        protected Answer run() {
+            GroupDefinition group = known(group(name));
+            long alone = protection.changes()
+                    + (servers.isGiven() ? 1 : 0)
+                    + Stream.of(pattern, kernel, noKernel)
+                            .filter(Objects::nonNull)
+                            .count();
+            if (network.isGiven()) {
+                if (alone > 0 || mac != null || lease != null || !more.isEmpty() || !fewer.isEmpty()) {
+                    throw new Session.Usage(
+                            "--address, --gateway, --route and --nic cannot be combined with other changes; make one change at a time");
+                }
+                return changeInterface(group);
+            }
+            if (network.dryRun) {
+                throw new Session.Usage("--dry-run requires --address, --gateway, --route or --nic");
+            }
+            if (alone > 0 && (alone > 1 || mac != null || lease != null || !more.isEmpty() || !fewer.isEmpty())) {
+                throw new Session.Usage(
+                        "--replica, --auto-failover, --drill, --durability, --nfs-lease, --no-pattern, --kernel and --no-kernel cannot be combined with other changes; make one change at a time");
+            }
+            if (protection.changes() > 0) {
+                return protection.submit(this, group);
+            }
+            if (servers.isGiven()) {
+                return servers.submit(this, group);
+            }
+            String server = kernel == null ? noKernel : kernel;
+            if (server != null) {
+                KernelServer asked = KernelServer.parse(server);
+                DefinitionRules.byKernel(group, asked, kernel != null);
+                return session().await(operations().groups().byKernel(group.name(), asked, kernel != null, operator()));
+            }
+            if (pattern != null) {
+                DefinitionRules.withoutPattern(group, pattern);
+                return session().await(operations().groups().forgetPattern(group.name(), pattern, operator()));
+            }
+            if (lease == null && more.isEmpty() && fewer.isEmpty()) {
+                return changeMac(group);
+            }
+            if (mac != null) {
+                throw new Session.Usage(
+                        "-m cannot be combined with --lease, --witness or --no-witness; make one change at a time");
+            }
+            return changeTerms(group);
+        }
+
+        private Answer changeInterface(GroupDefinition group) {
+            Requests.InterfaceChange change = network.request(group.name(), slot);
+            GroupDefinition changed = InterfaceRules.changed(group, change);
+            List<Views.GroupView> all = groups();
+            InterfaceForm.validate(
+                    changed, all.stream().map(Views.GroupView::definition).toList());
+            String subject = "interface " + slot + " of group " + group.name();
+            if (changed.interfaces().equals(group.interfaces())) {
+                return Answer.done(subject + " already has these settings");
+            }
+            String active = all.stream()
+                    .filter(view -> view.definition().name().equals(group.name()))
+                    .map(view -> view.claim().appliance())
+                    .findFirst()
+                    .orElse("");
+            session().console.err(InterfaceForm.summary(group, InterfaceRules.slot(changed, slot), active));
+            if (!change.dryRun() && !session().confirmed("Change " + subject + "?", yes)) {
+                return Session.unchanged();
+            }
+            return follow(
+                    "change", group.name(), news -> operations().groups().changeInterface(change, operator(), news));
+        }
+
+        private Answer changeTerms(GroupDefinition group) {
+            List<String> known = new ArrayList<>(operations().appliance().appliances());
+            known.addAll(operations().appliance().witnesses());
+            Requests.TermsChange change = new Requests.TermsChange(
+                    group.name(),
+                    lease == null ? Optional.empty() : Optional.of(GroupWizard.leaseOrOff(lease)),
+                    GroupDraft.witnesses(more, known),
+                    List.copyOf(fewer));
+            GroupDefinition changed = DefinitionRules.withTerms(group, change);
+            String question = "Change group " + group.name() + " to "
+                    + changed.lease()
+                            .map(l -> "a lease of " + l.seconds() + " s")
+                            .orElse("no lease")
+                    + ", "
+                    + (changed.witnesses().isEmpty()
+                            ? "no witnesses"
+                            : "witnesses " + String.join(", ", changed.witnesses()))
+                    + "?";
+            if (!session().confirmed(question, yes)) {
+                return Session.unchanged();
+            }
+            return follow("change", group.name(), news -> operations().groups().changeTerms(change, operator(), news));
+        }
+
+        private Answer changeMac(GroupDefinition group) {
+            FailoverInterface chosen = InterfaceRules.slot(group, slot);
+            if (mac == null && !session().console.canAsk()) {
+                throw new Session.Usage(
+                        "nothing to change: expected -m MAC, --address, --gateway, --route, --nic, --lease, --witness,"
+                                + " --no-witness, --replica, --auto-failover, --drill, --kernel, --no-kernel or --no-pattern");
+            }
+            String given = mac == null || mac.isEmpty() ? askedMac(chosen) : mac;
+            MacChoice choice = GroupDraft.mac(given, group.name(), chosen.slot(), group.members());
+            String question = "Change the MAC address of " + group.name() + " " + slot + " to "
+                    + choice.mac().map(Mac::value).orElse("each member's own") + "?";
+            if (!session().confirmed(question, yes)) {
+                return Session.unchanged();
+            }
+            return session().await(operations().groups().setMac(group.name(), chosen.slot(), choice, operator()));
+        }
+
+        private String askedMac(FailoverInterface chosen) {
+            if (!session().console.canAsk()) {
+                throw new Session.Usage("-m requires a value: expected a MAC address, auto or none");
+            }
+            return session()
+                    .ask(
+                            "failover MAC of " + chosen.slot() + " (auto, none, or six octets)",
+                            chosen.mac().mac().map(Mac::value).orElse("none"),
+                            value -> value);
+        }
+    }
+
+    @Command(
+            name = "destroy",
+            description = {
+                "Stop a group and remove its definition from every member.",
+                "Warning: backing files that the agent created for volumes are deleted with all their data."
+                        + " Volumes on devices keep their data."
+            },
+            footer = {"", "Example: sfo group destroy g1"})
+    static final class Destroy extends Subcommand {
+        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "The group's name.")
+        @Nullable
+        String name;
+
+        @Override
+        protected Answer run() {
+            GroupDefinition group = known(group(name));
+            String question = "Destroy group " + group.name() + " (volumes: "
+                    + group.volumes().size()
+                    + ", shares: " + group.shares().size() + ", iSCSI targets: "
+                    + group.targets().size()
+                    + ", auto-services: " + group.services().size()
+                    + ")? Backing files created by the agent will be deleted with all their data.";
+            if (!session().confirmed(question, yes)) {
+                return Session.unchanged();
+            }
+            return follow(
+                    "group removal",
+                    group.name(),
+                    news -> operations().groups().destroyGroup(group.name(), operator(), news));
+        }
+    }
+}

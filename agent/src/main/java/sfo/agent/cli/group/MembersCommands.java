@@ -1,0 +1,214 @@
+package sfo.agent.cli.group;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import sfo.agent.cli.command.Session;
+import sfo.agent.cli.command.Subcommand;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.Requests;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Nic;
+
+/** {@code sfo group add|remove|replace}: changes the members of an existing group. */
+public final class MembersCommands {
+    private MembersCommands() {}
+
+    /** What is said of a new member. */
+    public static final class NewMember {
+        @Option(
+                names = "--nic",
+                paramLabel = "DEVICE[,spare]",
+                description =
+                        "The network device for the failover interface on the new member. Default: the device used by the"
+                                + " replaced member, or by the home appliance.")
+        @Nullable
+        String nic;
+
+        @Option(
+                names = "--fo1-nic",
+                paramLabel = "DEVICE[,spare]",
+                description = "The network device for the second failover interface, in the same form as --nic.")
+        @Nullable
+        String nic1;
+
+        public Map<String, Nic> nics() {
+            Map<String, Nic> nics = new HashMap<>();
+            if (nic != null) {
+                nics.put("fo0", GroupDraft.nic(nic));
+            }
+            if (nic1 != null) {
+                nics.put("fo1", GroupDraft.nic(nic1));
+            }
+            return nics;
+        }
+    }
+
+    private abstract static class Change extends Subcommand {
+        @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
+        String group = "";
+
+        @Option(
+                names = "--override",
+                paramLabel = "REASON",
+                description =
+                        "Proceed even if a majority of the current members cannot be reached. Use this only if they are"
+                                + " permanently gone. REASON is recorded and shown until it is acknowledged with: sfo resolve")
+        @Nullable
+        String override;
+
+        boolean wipes() {
+            return false;
+        }
+
+        Answer change(
+                Optional<String> out,
+                Optional<String> in,
+                Map<String, Nic> nics,
+                Map<String, String> backing,
+                String question) {
+            String name = known(group).name();
+            if (override != null && override.isBlank()) {
+                throw new Invalid("--override", override, "a non-empty reason, which is recorded in the history");
+            }
+            in.filter(appliance -> !operations().appliance().appliances().contains(appliance))
+                    .ifPresent(appliance -> {
+                        throw new Invalid(
+                                "member",
+                                appliance,
+                                oneOf(operations().appliance().appliances()));
+                    });
+            if (!session().confirmed(question, yes)) {
+                return Session.unchanged();
+            }
+            Requests.MembersChange change =
+                    new Requests.MembersChange(name, out, in, nics, backing, Optional.ofNullable(override), wipes());
+            return follow("change", name, news -> operations().groups().changeMembers(change, operator(), news));
+        }
+    }
+
+    @Command(
+            name = "add",
+            description = {
+                "Add an appliance that can take over the group.",
+                "Run this command on the active appliance. Clients are not affected.",
+                "In a group with mirrored volumes, the new member is a spare. Only the built-in mirror supports spares."
+            },
+            footer = {"", "Example: sfo group add g1 c --nic eth0"})
+    static final class Add extends Change {
+        @Parameters(index = "1", paramLabel = "APPLIANCE", description = "The appliance to add.")
+        String member = "";
+
+        @Mixin
+        NewMember form = new NewMember();
+
+        @Override
+        protected Answer run() {
+            return change(
+                    Optional.empty(),
+                    Optional.of(member),
+                    form.nics(),
+                    Map.of(),
+                    "Add " + member + " to group " + group + "?");
+        }
+    }
+
+    @Command(
+            name = "remove",
+            description = {
+                "Remove an appliance from a group.",
+                "Run this command on the active appliance, which cannot itself be removed.",
+                "A majority of the former members and a majority of the remaining members must acknowledge the change."
+            },
+            footer = {"", "Example: sfo group remove g1 c"})
+    static final class Remove extends Change {
+        @Parameters(index = "1", paramLabel = "APPLIANCE", description = "The appliance to remove from the group.")
+        String member = "";
+
+        @Override
+        protected Answer run() {
+            return change(
+                    Optional.of(member),
+                    Optional.empty(),
+                    Map.of(),
+                    Map.of(),
+                    "Remove " + member + " from group " + group + "?");
+        }
+    }
+
+    @Command(
+            name = "replace",
+            description = {
+                "Replace a member with another appliance.",
+                "Run this command on the active appliance. Clients are not affected. If OLD is the home"
+                        + " appliance, NEW becomes the home.",
+                "Mirrored volumes are copied to NEW. Failover is unavailable until its replicas are up to date."
+                        + " The data on OLD is not erased.",
+                "Give the same name twice to rebuild the missing replicas of a standby that was reinstalled or"
+                        + " has a new disk, or to change its NIC."
+            },
+            footer = {
+                "",
+                "Examples:",
+                "  sfo group replace g1 a a",
+                "  sfo group replace g1 a c --nic eth0",
+                "  sfo group replace g1 a c --backing tank=/dev/vg0/tank --override \"a burnt down\""
+            })
+    static final class Replace extends Change {
+        @Parameters(index = "1", paramLabel = "OLD", description = "The appliance to remove from the group.")
+        String old = "";
+
+        @Parameters(index = "2", paramLabel = "NEW", description = "The appliance that replaces OLD.")
+        String member = "";
+
+        @Mixin
+        NewMember form = new NewMember();
+
+        @Option(
+                names = "--backing",
+                paramLabel = "VOLUME=PATH",
+                description =
+                        "The backing device or file for a volume's replica on NEW. Default: a file that the agent creates.")
+        List<String> backing = new ArrayList<>();
+
+        @Option(
+                names = "--wipe",
+                description = "Erase existing data on the new backing devices or files. Intact replicas are kept.")
+        boolean wipe;
+
+        @Override
+        boolean wipes() {
+            return wipe;
+        }
+
+        @Override
+        protected Answer run() {
+            return change(
+                    Optional.of(old),
+                    Optional.of(member),
+                    form.nics(),
+                    backings(backing),
+                    (old.equals(member) ? "Rebuild " + member : "Replace " + old + " with " + member) + " in group "
+                            + group + "?");
+        }
+    }
+
+    /** Parses {@code VOLUME=PATH} arguments. */
+    public static Map<String, String> backings(List<String> backing) {
+        Map<String, String> paths = new HashMap<>();
+        for (String text : backing) {
+            int equals = text.indexOf("=/");
+            if (equals < 1 || paths.put(text.substring(0, equals), text.substring(equals + 1)) != null) {
+                throw new Invalid("backing", text, "VOLUME=/absolute/path, once for each volume");
+            }
+        }
+        return paths;
+    }
+}

@@ -1,0 +1,365 @@
+package sfo.agent.cli.iscsi;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import sfo.agent.cli.command.CommandGroup;
+import sfo.agent.cli.command.Look;
+import sfo.agent.cli.command.Session;
+import sfo.agent.cli.command.Sizes;
+import sfo.agent.cli.command.Subcommand;
+import sfo.agent.cli.render.MirrorTable;
+import sfo.agent.cli.render.Table;
+import sfo.agent.rules.definition.TargetRules;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Requests.NewLun;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.Cidr;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.IscsiTarget;
+import sfo.protocol.model.Lun;
+import sfo.protocol.model.Names;
+
+@Command(
+        name = "target",
+        description = "Manage a group's iSCSI targets.",
+        subcommands = {
+            TargetCommands.Create.class,
+            TargetCommands.ListVerb.class,
+            TargetCommands.SetVerb.class,
+            GrowLun.class,
+            TargetCommands.Destroy.class
+        })
+public final class TargetCommands extends CommandGroup {
+    abstract static class OnTarget extends Subcommand {
+        @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
+        String group = "";
+
+        @Parameters(index = "1", paramLabel = "NAME", description = "The name of the target, unique within the group.")
+        String name = "";
+
+        final GroupDefinition definition() {
+            Names.name("group", group);
+            Names.name("target", name);
+            return known(group);
+        }
+
+        static void who(List<String> initiators, List<String> clients) {
+            if (!initiators.isEmpty() && !clients.isEmpty()) {
+                throw new Session.Usage("--initiator and --client cannot be combined");
+            }
+            initiators.forEach(IscsiTarget::initiator);
+            clients.forEach(Cidr::client);
+        }
+
+        /** @return none unless one of them is given */
+        static Optional<Requests.Chap> chap(@Nullable String user, @Nullable String secret) {
+            if (user == null && secret == null) {
+                return Optional.empty();
+            }
+            if (user == null || secret == null) {
+                throw new Session.Usage("--chap-user and --chap-secret must be given together");
+            }
+            if (!secret.startsWith("/")) {
+                throw new Invalid("--chap-secret", secret, "the absolute path of a file that contains the secret");
+            }
+            return Optional.of(new Requests.Chap(IscsiTarget.user(user), secret));
+        }
+
+        /** @param sizes as given, each of one disk on that volume */
+        final List<NewLun> luns(String volume, List<String> sizes) {
+            return sizes.stream()
+                    .map(size -> new NewLun(volume, Sizes.lun(size)))
+                    .toList();
+        }
+    }
+
+    @Command(
+            name = "create",
+            description = {
+                "Create an iSCSI target with one or more LUNs.",
+                "Run this command on the active appliance. The target is available immediately.",
+                "Each new LUN is a fully allocated file, luns/NAME-NUMBER, on the volume. If the file exists, it is"
+                        + " served with its current contents. On a synchronous mirror, a write is acknowledged when it is on"
+                        + " disk on both replicas."
+            },
+            footer = {
+                "",
+                "Examples:",
+                "  sfo target create g1 vm --volume tank --size 100G",
+                "  sfo target create g1 db --volume tank --size 10G --size 200G --initiator iqn.1993-08.org.debian:01:ab12",
+                "  sfo target create g1 db --volume tank --size 10G --chap-user db-1 --chap-secret /root/db-1",
+                "  sfo target create g1 esx --volume tank --size 1T --client 10.77.0.0/24 --iqn iqn.2024-07.internal.example:esx"
+            })
+    static final class Create extends OnTarget {
+        @Option(
+                names = "--volume",
+                paramLabel = "VOLUME",
+                description = "The volume that stores the LUNs. Optional if the group has only one volume.")
+        @Nullable
+        String volume;
+
+        @Option(
+                names = "--size",
+                paramLabel = "SIZE",
+                description =
+                        "The size of a LUN, at least 16M, such as 500G or 1.5T. Units are powers of 1024. A fractional"
+                                + " size is rounded down to a whole MiB, and a number of bytes to a multiple of 512. Give this"
+                                + " option once per LUN.")
+        List<String> sizes = new ArrayList<>();
+
+        @Option(
+                names = "--iqn",
+                paramLabel = "IQN",
+                description = "The target's IQN. Default: iqn.2024-07.internal.simple-failover:GROUP:NAME.")
+        @Nullable
+        String iqn;
+
+        @Option(
+                names = "--initiator",
+                paramLabel = "IQN",
+                description =
+                        "Allow only this initiator to log in. Can be repeated, but not combined with --client. Default:"
+                                + " all initiators.")
+        List<String> initiators = new ArrayList<>();
+
+        @Option(
+                names = "--client",
+                paramLabel = "ADDRESS|NET/PREFIX",
+                description =
+                        "Allow logins only from this address or network. PREFIX is a prefix length or a dotted netmask."
+                                + " Can be repeated. Default: all addresses.")
+        List<String> clients = new ArrayList<>();
+
+        @Option(
+                names = "--chap-user",
+                paramLabel = "NAME",
+                description = "Require CHAP authentication with this user name.")
+        @Nullable
+        String chapUser;
+
+        @Option(
+                names = "--chap-secret",
+                paramLabel = "FILE",
+                description =
+                        "The absolute path of a file with mode 0600 that contains the CHAP secret: one line of at least"
+                                + " 12 characters. The secret is stored only on the volume.")
+        @Nullable
+        String chapSecret;
+
+        @Override
+        protected Answer run() {
+            GroupDefinition definition = definition();
+            who(initiators, clients);
+            Optional<Requests.Chap> chap = chap(chapUser, chapSecret);
+            Optional<String> chosen = Optional.ofNullable(iqn).map(IscsiTarget::iqn);
+            String on = volume(volume, definition);
+            List<NewLun> luns = luns(on, sizes.isEmpty() ? List.of(askedSize()) : sizes);
+            return session()
+                    .await(operations()
+                            .targets()
+                            .createTarget(
+                                    new Requests.NewTarget(
+                                            group,
+                                            name,
+                                            chosen,
+                                            luns,
+                                            List.copyOf(initiators),
+                                            normalizedClients(clients),
+                                            chap),
+                                    operator()));
+        }
+
+        private String askedSize() {
+            if (!session().console.canAsk()) {
+                throw new Session.Usage("--size is missing: expected a size such as 100G");
+            }
+            return session().ask("LUN size (such as 100G)", "", text -> {
+                Sizes.lun(text);
+                return text;
+            });
+        }
+    }
+
+    @Command(
+            name = "list",
+            description = "List iSCSI targets and their LUNs.",
+            footer = {"", "Example: sfo target list g1"})
+    static final class ListVerb extends Look {
+        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Show only this group.")
+        @Nullable
+        String group;
+
+        @Override
+        protected Answer run() {
+            Map<String, List<IscsiTarget>> targets = new LinkedHashMap<>();
+            for (Views.GroupView view : status(group).groups()) {
+                targets.put(view.definition().name(), view.definition().targets());
+            }
+            return Answer.done("", targets);
+        }
+
+        @Override
+        protected String render(Object body) {
+            Table table = new Table("").row("GROUP", "TARGET", "LUN", "SIZE", "FILE", "SERIAL", "IQN, ACCESS");
+            ((Map<?, ?>) body)
+                    .forEach((name, list) ->
+                            ((List<?>) list).forEach(t -> rows(table, String.valueOf(name), (IscsiTarget) t)));
+            return table.text(session().console.width());
+        }
+
+        private static void rows(Table table, String group, IscsiTarget target) {
+            List<String> who = target.clients().isEmpty() ? target.initiators() : target.clients();
+            String known = target.iqn() + ", " + (who.isEmpty() ? "everyone" : String.join(" ", who))
+                    + target.chapUser().map(user -> " as CHAP user " + user).orElse("");
+            for (Lun lun : target.luns()) {
+                table.row(
+                        group,
+                        target.name(),
+                        String.valueOf(lun.number()),
+                        MirrorTable.size(lun.bytes()),
+                        lun.volume() + "/" + lun.path(),
+                        lun.serial(),
+                        known);
+            }
+        }
+    }
+
+    @Command(
+            name = "set",
+            description = {
+                "Change an iSCSI target. Settings that you do not specify stay the same.",
+                "Changing the access rules disconnects all initiators of the target. They log in again automatically."
+            },
+            footer = {
+                "",
+                "Examples:",
+                "  sfo target set g1 vm --initiator iqn.1993-08.org.debian:01:ab12",
+                "  sfo target set g1 vm --every-initiator --client 10.77.0.0/24",
+                "  sfo target set g1 vm --every-initiator --everyone",
+                "  sfo target set g1 vm --chap-user vm-2 --chap-secret /root/vm-2",
+                "  sfo target set g1 vm --add 50G --volume tank",
+                "  sfo target set g1 vm --remove 2"
+            })
+    static final class SetVerb extends OnTarget {
+        @Option(
+                names = "--initiator",
+                paramLabel = "IQN",
+                description = "Replace the list of allowed initiators. Can be repeated.")
+        @Nullable
+        List<String> initiators;
+
+        @Option(names = "--every-initiator", description = "Allow all initiators to log in.")
+        boolean everyInitiator;
+
+        @Option(
+                names = "--client",
+                paramLabel = "ADDRESS|NET/PREFIX",
+                description =
+                        "Replace the list of allowed addresses and networks. PREFIX is a prefix length or a dotted"
+                                + " netmask. Can be repeated.")
+        @Nullable
+        List<String> clients;
+
+        @Option(names = "--everyone", description = "Allow logins from all addresses.")
+        boolean everyone;
+
+        @Option(
+                names = "--add",
+                paramLabel = "SIZE",
+                description = "Add a LUN of this size, such as 500G or 1.5T. Can be repeated.")
+        List<String> added = new ArrayList<>();
+
+        @Option(names = "--volume", paramLabel = "VOLUME", description = "The volume that stores the added LUNs.")
+        @Nullable
+        String volume;
+
+        @Option(
+                names = "--remove",
+                paramLabel = "LUN",
+                description =
+                        "Remove the LUN with this number. Initiators lose access to it, but its file is kept. Can be repeated.")
+        List<Integer> removed = new ArrayList<>();
+
+        @Option(
+                names = "--chap-user",
+                paramLabel = "NAME",
+                description =
+                        "Require CHAP authentication with this user name. To change the secret, use a new user name.")
+        @Nullable
+        String chapUser;
+
+        @Option(
+                names = "--chap-secret",
+                paramLabel = "FILE",
+                description =
+                        "The absolute path of a file with mode 0600 that contains the CHAP secret: one line of at least"
+                                + " 12 characters.")
+        @Nullable
+        String chapSecret;
+
+        @Option(names = "--no-chap", description = "Disable CHAP authentication.")
+        boolean noChap;
+
+        @Override
+        protected Answer run() {
+            Optional<Requests.Chap> given = chap(chapUser, chapSecret);
+            if (noChap && given.isPresent()) {
+                throw new Session.Usage("--no-chap and --chap-user cannot be combined");
+            }
+            Optional<Optional<Requests.Chap>> chap =
+                    noChap || given.isPresent() ? Optional.of(given) : Optional.empty();
+            if ((everyInitiator && initiators != null) || (everyone && clients != null)) {
+                throw new Session.Usage(
+                        "--initiator cannot be combined with --every-initiator, nor --client with --everyone");
+            }
+            Optional<List<String>> who = everyInitiator ? Optional.of(List.of()) : Optional.ofNullable(initiators);
+            Optional<List<String>> from = everyone
+                    ? Optional.of(List.of())
+                    : Optional.ofNullable(clients).map(Subcommand::normalizedClients);
+            who(who.orElse(List.of()), from.orElse(List.of()));
+            if (who.isEmpty() && from.isEmpty() && added.isEmpty() && removed.isEmpty() && chap.isEmpty()) {
+                throw new Session.Usage("nothing to change: expected --initiator, --every-initiator, --client,"
+                        + " --everyone, --chap-user, --no-chap, --add or --remove");
+            }
+            GroupDefinition definition = definition();
+            TargetRules.need(definition, name);
+            List<NewLun> more = added.isEmpty() ? List.of() : luns(volume(volume, definition), added);
+            String numbers = removed.stream().map(String::valueOf).collect(Collectors.joining(", "));
+            String question = "Remove LUN " + numbers + " from target " + name + "? Initiators will lose access to it.";
+            if (!removed.isEmpty() && !session().confirmed(question, yes)) {
+                return Session.unchanged();
+            }
+            return session()
+                    .await(operations()
+                            .targets()
+                            .changeTarget(
+                                    new Requests.TargetChange(group, name, who, from, more, List.copyOf(removed), chap),
+                                    operator()));
+        }
+    }
+
+    @Command(
+            name = "destroy",
+            description = "Remove an iSCSI target. Initiators lose access, but the LUN files are kept.",
+            footer = {"", "Example: sfo target destroy g1 vm"})
+    static final class Destroy extends OnTarget {
+        @Override
+        protected Answer run() {
+            TargetRules.need(definition(), name);
+            if (!session().confirmed("Remove target " + name + " from group " + group + "?", yes)) {
+                return Session.unchanged();
+            }
+            return session().await(operations().targets().destroyTarget(group, name, operator()));
+        }
+    }
+}

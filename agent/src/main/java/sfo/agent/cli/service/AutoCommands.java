@@ -1,0 +1,458 @@
+package sfo.agent.cli.service;
+
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import sfo.agent.cli.command.CommandGroup;
+import sfo.agent.cli.command.Look;
+import sfo.agent.cli.command.Session;
+import sfo.agent.cli.command.Sizes;
+import sfo.agent.cli.command.Subcommand;
+import sfo.agent.cli.render.MirrorTable;
+import sfo.agent.cli.render.Render;
+import sfo.agent.cli.render.Table;
+import sfo.agent.rules.definition.AutoRules;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Views;
+import sfo.protocol.control.Views.ServiceView;
+import sfo.protocol.model.AutoService;
+import sfo.protocol.model.AutoService.Kind;
+import sfo.protocol.model.AutoService.Retention;
+import sfo.protocol.model.AutoService.Selection;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Names;
+import sfo.protocol.model.ServiceRun;
+
+@Command(
+        name = "auto",
+        description =
+                "Manage auto-services: scheduled snapshot, scrub, sync and tiering jobs that run on the active appliance.",
+        subcommands = {
+            AutoCommands.ListVerb.class,
+            AutoCommands.Show.class,
+            AutoCommands.Create.class,
+            AutoCommands.Run.class,
+            AutoCommands.Enable.class,
+            AutoCommands.Disable.class,
+            AutoCommands.Destroy.class
+        })
+final class AutoCommands extends CommandGroup {
+    /** Of which kind. */
+    static final class Kinds {
+        @Option(
+                names = "--snap",
+                description =
+                        "Snapshot service: takes read-only snapshots of the volume. They are stored in .snapshots at the"
+                                + " volume's root (btrfs), in the pool (ZFS), or as images next to the volume's image (other file"
+                                + " systems on the built-in mirror).")
+        boolean snap;
+
+        @Option(
+                names = "--scrub",
+                description =
+                        "Scrub service: reads all data, verifies its checksums (btrfs, ZFS) and compares the mirror's replicas.")
+        boolean scrub;
+
+        @Option(
+                names = "--sync",
+                description =
+                        "Sync service: keeps a copy at another location up to date, using rsync or btrfs or ZFS send streams.")
+        boolean sync;
+
+        @Option(
+                names = "--tier",
+                description =
+                        "Tiering service: moves matching files to another location. Each file is copied, verified by"
+                                + " checksum and then deleted from the volume.")
+        boolean tier;
+
+        List<Kind> chosen() {
+            List<Kind> kinds = new ArrayList<>();
+            if (snap) {
+                kinds.add(Kind.SNAP);
+            }
+            if (scrub) {
+                kinds.add(Kind.SCRUB);
+            }
+            if (sync) {
+                kinds.add(Kind.SYNC);
+            }
+            if (tier) {
+                kinds.add(Kind.TIER);
+            }
+            return kinds;
+        }
+    }
+
+    abstract static class OnService extends Subcommand {
+        @Parameters(
+                arity = "1..2",
+                paramLabel = "[GROUP] NAME",
+                description = "The auto-service. GROUP can be omitted if only one group has a service of this name.")
+        List<String> words = new ArrayList<>();
+
+        final ServiceView found() {
+            List<ServiceView> all = session().await(operations().services().listServices());
+            String name = words.get(words.size() - 1);
+            List<ServiceView> fitting = all.stream()
+                    .filter(v -> v.service().name().equals(name))
+                    .filter(v -> words.size() == 1 || v.group().equals(words.get(0)))
+                    .toList();
+            if (fitting.size() != 1) {
+                List<String> there = all.stream()
+                        .map(v -> v.group() + " " + v.service().name())
+                        .toList();
+                throw new Invalid("auto-service", String.join(" ", words), oneOf(there, "sfo auto create"));
+            }
+            return fitting.get(0);
+        }
+
+        final Answer act(Requests.ServiceVerb verb) {
+            ServiceView view = found();
+            return session()
+                    .await(operations()
+                            .services()
+                            .service(verb, view.group(), view.service().name(), operator()));
+        }
+    }
+
+    @Command(
+            name = "create",
+            description = {
+                "Create a scheduled auto-service.",
+                "Run this command on the active appliance. The service fails over with the group.",
+                "Only one service runs on a volume at a time. Runs missed during a failover or a pause are made"
+                        + " up by a single run."
+            },
+            footer = {
+                "",
+                "Examples:",
+                "  sfo auto create g1 nightly --snap --volume tank --at \"0 3 * * *\" --zone Europe/Berlin --keep 14",
+                "  sfo auto create g1 weekly --scrub --volume tank --at \"0 4 * * 0\"",
+                "  sfo auto create g1 offsite --sync --volume tank --at \"30 1 * * *\" --to backup@vault:/srv/tank --delete",
+                "  sfo auto create g1 stream --sync --volume pool --at @hourly --to zfs://root@vault/back/pool --keep 24",
+                "  sfo auto create g1 cold --tier --volume tank --path data --at \"0 2 * * 6\" --to /archive/tank"
+                        + " --older-than 180 --pattern \"*.iso\""
+            })
+    static final class Create extends Subcommand {
+        @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
+        String group = "";
+
+        @Parameters(index = "1", paramLabel = "NAME", description = "The name of the service, unique within the group.")
+        String name = "";
+
+        @picocli.CommandLine.Mixin
+        Kinds kinds = new Kinds();
+
+        @Option(
+                names = "--volume",
+                paramLabel = "VOLUME",
+                description = "The volume that the service works on. Optional if the group has only one volume.")
+        @Nullable
+        String volume;
+
+        @Option(
+                names = "--at",
+                required = true,
+                paramLabel = "CRON",
+                description =
+                        "The schedule: five cron fields (minute, hour, day of month, month, day of week), or @hourly,"
+                                + " @daily, @weekly or @monthly.")
+        String at = "";
+
+        @Option(
+                names = "--zone",
+                paramLabel = "ZONE",
+                description = "The time zone of the schedule. Default: the agent's time zone.")
+        @Nullable
+        String zone;
+
+        @Option(
+                names = "--keep",
+                paramLabel = "N",
+                description =
+                        "Keep at most N snapshots and delete older ones. Applies to --snap, and to the destination of a"
+                                + " --sync that uses send streams.")
+        int keep;
+
+        @Option(
+                names = "--keep-days",
+                paramLabel = "DAYS",
+                description =
+                        "Delete snapshots older than DAYS days, except the newest. Applies to the same services as --keep.")
+        int keepDays;
+
+        @Option(
+                names = "--to",
+                paramLabel = "DESTINATION",
+                description = "The destination for --sync or --tier: /DIRECTORY (must exist on every member),"
+                        + " [USER@]HOST:/DIRECTORY (needs non-interactive SSH key login) or rsync://HOST/MODULE. A --sync"
+                        + " can also use incremental send streams, which include everything on the volume, even the agent's"
+                        + " own files: zfs://[USER@]HOST/POOL/DATASET (a new dataset) or btrfs://[USER@]HOST/DIRECTORY. Omit"
+                        + " the host for a local stream destination.")
+        String to = "";
+
+        @Option(
+                names = "--path",
+                paramLabel = "DIRECTORY",
+                description =
+                        "Limit --sync or --tier to this directory of the volume. The agent's own files are never copied."
+                                + " LUN files are copied only by a --sync from btrfs.")
+        String path = "";
+
+        @Option(
+                names = "--delete",
+                description = "With --sync, delete files at the destination that no longer exist on the volume.")
+        boolean deletes;
+
+        @Option(
+                names = "--older-than",
+                paramLabel = "DAYS",
+                description = "With --tier, move only files that have not been modified for DAYS days.")
+        int olderThan;
+
+        @Option(
+                names = "--larger-than",
+                paramLabel = "SIZE",
+                description = "With --tier, move only files of at least this size, such as 10M or 1.5G.")
+        @Nullable
+        String largerThan;
+
+        @Option(
+                names = "--pattern",
+                paramLabel = "PATTERN",
+                description =
+                        "With --tier, move only files whose name matches PATTERN, such as *.iso. A pattern that contains"
+                                + " / is matched against the path.")
+        String pattern = "";
+
+        @Override
+        protected Answer run() {
+            Names.name("group", group);
+            Names.name("auto-service", name);
+            List<Kind> chosen = kinds.chosen();
+            if (chosen.size() != 1) {
+                throw new Session.Usage("expected exactly one of --snap, --scrub, --sync and --tier");
+            }
+            GroupDefinition definition = known(group);
+            long bytes = largerThan == null ? 0 : Sizes.file(largerThan);
+            AutoService service = new AutoService(
+                    name,
+                    chosen.get(0),
+                    volume(volume, definition),
+                    at,
+                    zone == null ? ZoneId.systemDefault().getId() : zone,
+                    new Retention(keep, keepDays),
+                    path,
+                    to,
+                    deletes,
+                    new Selection(pattern, olderThan, bytes),
+                    true,
+                    session().now().truncatedTo(ChronoUnit.SECONDS));
+            AutoRules.with(definition, service);
+            return session()
+                    .await(operations().services().createService(new Requests.NewService(group, service), operator()));
+        }
+    }
+
+    @Command(
+            name = "list",
+            description = "List auto-services with their next run time and last result.",
+            footer = {"", "Examples:", "  sfo auto list", "  sfo auto list g1 --snap"})
+    static final class ListVerb extends Look {
+        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Show only this group.")
+        @Nullable
+        String group;
+
+        @picocli.CommandLine.Mixin
+        Kinds kinds = new Kinds();
+
+        @Override
+        protected Answer run() {
+            if (group != null) {
+                known(group);
+            }
+            List<Kind> chosen = kinds.chosen();
+            List<ServiceView> shown = session().await(operations().services().listServices()).stream()
+                    .filter(v -> group == null || v.group().equals(group))
+                    .filter(v -> chosen.isEmpty() || chosen.contains(v.service().kind()))
+                    .toList();
+            return Answer.done(
+                    shown.isEmpty() ? "No auto-services found. To create one, run: sfo auto create" : "", shown);
+        }
+
+        @Override
+        protected String render(Object body) {
+            List<?> all = (List<?>) body;
+            if (all.isEmpty()) {
+                return "";
+            }
+            Table table = new Table("").row("GROUP", "SERVICE", "KIND", "VOLUME", "STATE", "NEXT", "LAST RUN");
+            all.forEach(one -> {
+                ServiceView v = (ServiceView) one;
+                table.row(
+                        v.group(),
+                        v.service().name(),
+                        word(v.service().kind()),
+                        v.service().volume(),
+                        word(v.state()),
+                        next(v),
+                        v.runs().isEmpty()
+                                ? "-"
+                                : line(v.runs().get(0), session().now()));
+            });
+            return table.text(session().console.width());
+        }
+    }
+
+    private static String word(Enum<?> value) {
+        return value.name().toLowerCase(Locale.ROOT);
+    }
+
+    private static String next(ServiceView v) {
+        return v.next().map(Instant::toString).orElse("-");
+    }
+
+    private static String line(ServiceRun run, Instant now) {
+        String took = run.ended()
+                .map(end ->
+                        ", " + Render.millis(end.toEpochMilli() - run.started().toEpochMilli()))
+                .orElse("");
+        return word(run.outcome()) + " on " + run.appliance() + " " + Render.age(run.started(), now) + " ago" + took
+                + (run.text().isEmpty() ? "" : ": " + run.text());
+    }
+
+    @Command(
+            name = "show",
+            description = "Show an auto-service and its recent runs.",
+            footer = {"", "Example: sfo auto show g1 nightly"})
+    static final class Show extends OnService {
+        @Override
+        protected Answer run() {
+            return Answer.done("", found());
+        }
+
+        @Override
+        protected boolean onlyBody() {
+            return true;
+        }
+
+        @Override
+        protected String render(Object body) {
+            ServiceView v = (ServiceView) body;
+            AutoService s = v.service();
+            Table table = new Table("  ")
+                    .row(
+                            "kind",
+                            word(s.kind()) + " of volume " + s.volume()
+                                    + (s.path().isEmpty() ? "" : "/" + s.path()))
+                    .row("schedule", s.schedule() + " " + s.zone())
+                    .row("state", word(v.state()))
+                    .row("next", next(v));
+            if (!s.destination().isEmpty()) {
+                table.row(
+                        "destination",
+                        s.destination() + (s.deletes() ? ", deletes files that no longer exist on the volume" : ""));
+            }
+            keeps(s.retention()).ifPresent(text -> table.row("keeps", text));
+            moves(s.selection()).ifPresent(text -> table.row("moves", text));
+            if (v.state() == Views.ServiceState.ELSEWHERE) {
+                table.row("runs", "shown only on the active appliance");
+            }
+            v.runs()
+                    .forEach(run -> table.row(
+                            run.started().truncatedTo(ChronoUnit.SECONDS).toString(),
+                            line(run, session().now())));
+            return "auto-service " + s.name() + " of group " + v.group() + "\n"
+                    + table.text(session().console.width());
+        }
+
+        private static Optional<String> keeps(Retention r) {
+            List<String> limits = new ArrayList<>();
+            if (r.count() > 0) {
+                limits.add("at most " + r.count());
+            }
+            if (r.days() > 0) {
+                limits.add("none older than " + r.days() + " days");
+            }
+            return limits.isEmpty() ? Optional.empty() : Optional.of(String.join(", ", limits));
+        }
+
+        private static Optional<String> moves(Selection s) {
+            List<String> limits = new ArrayList<>();
+            if (!s.pattern().isEmpty()) {
+                limits.add(s.pattern());
+            }
+            if (s.days() > 0) {
+                limits.add("not modified for " + s.days() + " days");
+            }
+            if (s.bytes() > 0) {
+                limits.add("at least " + MirrorTable.size(s.bytes()));
+            }
+            return limits.isEmpty() ? Optional.empty() : Optional.of(String.join(", ", limits));
+        }
+    }
+
+    @Command(
+            name = "run",
+            description = {
+                "Run an auto-service now, even if it is disabled.",
+                "Run this command on the active appliance. If you interrupt the command, the run continues in the agent."
+            },
+            footer = {"", "Example: sfo auto run g1 nightly"})
+    static final class Run extends OnService {
+        @Override
+        protected Answer run() {
+            ServiceView view = found();
+            return session()
+                    .await(operations()
+                            .services()
+                            .runService(view.group(), view.service().name(), operator()));
+        }
+    }
+
+    @Command(
+            name = "enable",
+            description = "Enable an auto-service's schedule. Runs that were due while it was disabled are skipped.",
+            footer = {"", "Example: sfo auto enable g1 nightly"})
+    static final class Enable extends OnService {
+        @Override
+        protected Answer run() {
+            return act(Requests.ServiceVerb.ENABLE);
+        }
+    }
+
+    @Command(
+            name = "disable",
+            description = "Disable an auto-service's schedule, and stop any run in progress.",
+            footer = {"", "Example: sfo auto disable g1 nightly"})
+    static final class Disable extends OnService {
+        @Override
+        protected Answer run() {
+            return act(Requests.ServiceVerb.DISABLE);
+        }
+    }
+
+    @Command(
+            name = "destroy",
+            description = "Remove an auto-service, and stop any run in progress. Its snapshots and copies are kept.",
+            footer = {"", "Example: sfo auto destroy g1 nightly"})
+    static final class Destroy extends OnService {
+        @Override
+        protected Answer run() {
+            ServiceView view = found();
+            String question = "Remove auto-service " + view.service().name() + " from group " + view.group() + "?";
+            return session().confirmed(question, yes) ? act(Requests.ServiceVerb.DESTROY) : Session.unchanged();
+        }
+    }
+}

@@ -1,0 +1,71 @@
+package sfo.agent.cli.share;
+
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+import sfo.agent.cli.command.Session;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.SecretFile;
+
+/** The option that says where a new password comes from. A password is never an argument. */
+final class PasswordSource {
+    /** Samba accepts no more. */
+    private static final int MAX_BYTES = 255;
+
+    @Option(
+            names = "--password",
+            paramLabel = "FILE",
+            description =
+                    "Read the password from the first line of FILE, which must have mode 0600, or from standard input if"
+                            + " FILE is -. By default, the command prompts for it.")
+    @Nullable
+    String file;
+
+    String read(Session session, String user) {
+        if (file == null) {
+            return prompt(session, user);
+        }
+        if (file.equals("-")) {
+            return valid(session.console.askSecret("").orElse(""));
+        }
+        Path path = session.console.folder().resolve(file);
+        if (!Files.exists(path)) {
+            // The value is not repeated: it may be the password itself.
+            throw new Session.Usage(
+                    "--password: expected the name of an existing file that contains the password, or -");
+        }
+        try {
+            return valid(SecretFile.lines(path).stream().findFirst().orElse(""));
+        } catch (HostException e) {
+            throw new Session.Usage("--password: " + e.getMessage());
+        }
+    }
+
+    private static String prompt(Session session, String user) {
+        if (!session.console.canAsk()) {
+            throw new Session.Usage(
+                    "cannot prompt for a password without a terminal; add --password FILE or --password -");
+        }
+        String first = valid(
+                session.console.askSecret("New password for " + user + ": ").orElse(""));
+        if (!session.console.askSecret("Repeat the password: ").equals(Optional.of(first))) {
+            throw new Session.Usage("the passwords do not match. No changes were made.");
+        }
+        return first;
+    }
+
+    /** Removes a byte order mark and a carriage return. Spaces are part of the password. */
+    private static String valid(String line) {
+        String password = line.replaceFirst("^\\x{FEFF}", "").replaceFirst("\r$", "");
+        if (password.isEmpty()
+                || password.getBytes(StandardCharsets.UTF_8).length > MAX_BYTES
+                || password.chars().anyMatch(Character::isISOControl)) {
+            throw new Session.Usage("expected a password of 1 to " + MAX_BYTES
+                    + " bytes without control characters. No changes were made.");
+        }
+        return password;
+    }
+}

@@ -1,0 +1,318 @@
+package sfo.agent.cli.share;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import sfo.agent.cli.command.CommandGroup;
+import sfo.agent.cli.command.Look;
+import sfo.agent.cli.command.Session;
+import sfo.agent.cli.command.Subcommand;
+import sfo.agent.cli.render.ShareAccess;
+import sfo.agent.cli.render.Table;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Names;
+import sfo.protocol.model.Share;
+
+@Command(
+        name = "share",
+        description = "Manage a group's SMB shares and NFS exports.",
+        subcommands = {
+            ShareCommands.Create.class,
+            ShareImport.class,
+            ShareCommands.ListVerb.class,
+            ShareCommands.SetVerb.class,
+            ShareCommands.Destroy.class
+        })
+final class ShareCommands extends CommandGroup {
+    abstract static class OnShare extends Subcommand {
+        @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
+        String group = "";
+
+        @Parameters(index = "1", paramLabel = "NAME", description = "The name of the SMB share or NFS export.")
+        String name = "";
+
+        @Option(names = "--smb", description = "Select the SMB protocol.")
+        boolean smb;
+
+        @Option(names = "--nfs", description = "Select the NFS protocol.")
+        boolean nfs;
+
+        /** As given; else the only one that the name has; else as answered. */
+        final Share.Protocol protocol(List<Share> named) {
+            if (smb && nfs) {
+                throw new Session.Usage("--smb and --nfs cannot be combined; to use both protocols, create two shares");
+            }
+            if (smb || nfs) {
+                return smb ? Share.Protocol.SMB : Share.Protocol.NFS;
+            }
+            if (named.size() == 1) {
+                return named.get(0).protocol();
+            }
+            if (!session().console.canAsk()) {
+                throw new Session.Usage("the protocol is missing: expected --smb or --nfs");
+            }
+            return session().ask("protocol (smb or nfs)", "smb", text -> {
+                return switch (text.toLowerCase(Locale.ROOT)) {
+                    case "smb" -> Share.Protocol.SMB;
+                    case "nfs" -> Share.Protocol.NFS;
+                    default -> throw new Invalid("protocol", text, "smb or nfs");
+                };
+            });
+        }
+
+        /** Reports a malformed client before the agent is contacted. */
+        final void checkSyntax(List<String> clients) {
+            var unused = smb ? normalizedClients(clients) : NfsArguments.rules(clients);
+        }
+
+        /** The share's list of clients. For NFS, the rules are put into {@code options}. */
+        static List<String> clients(
+                Share.Protocol protocol, List<String> arguments, boolean readOnly, Map<String, String> options) {
+            return protocol == Share.Protocol.NFS
+                    ? NfsArguments.clients(arguments, readOnly, options)
+                    : normalizedClients(arguments);
+        }
+
+        final List<Share> named(GroupDefinition definition) {
+            Names.smbShare(name);
+            List<Share> named = definition.shares().stream()
+                    .filter(s -> s.name().equals(name))
+                    .toList();
+            if (named.isEmpty()) {
+                throw new Invalid(
+                        "share",
+                        name,
+                        oneOf(
+                                definition.shares().stream()
+                                        .map(Share::name)
+                                        .distinct()
+                                        .toList(),
+                                "sfo share create"));
+            }
+            return named;
+        }
+    }
+
+    @Command(
+            name = "create",
+            description = "Share a directory of a volume over SMB or NFS. Run this command on the active appliance. The"
+                    + " share is available immediately.",
+            footer = {
+                "",
+                "Examples:",
+                "  sfo share create g1 docs --smb --volume tank --path docs",
+                "  sfo share create g1 build --nfs --volume tank --path build --client 10.77.0.0/24 --read-only",
+                "  sfo share create g1 vm --nfs --path vm --mount-path /srv/vm --client \"10.0.0.5(rw,no_root_squash)\""
+            })
+    static final class Create extends OnShare {
+        @Option(
+                names = "--volume",
+                paramLabel = "VOLUME",
+                description = "The volume that contains the directory. Optional if the group has only one volume.")
+        @Nullable
+        String volume;
+
+        @Option(
+                names = "--path",
+                paramLabel = "PATH",
+                description = "The directory to share, relative to the volume's root. Default: data.")
+        String path = "";
+
+        @Option(names = "--read-only", description = "Make the share read-only.")
+        boolean readOnly;
+
+        @Option(names = "--guest", description = "Allow access without a user name and password.")
+        boolean guest;
+
+        @Option(
+                names = "--client",
+                paramLabel = "CLIENT",
+                description =
+                        "Allow access only from this client: an address or a network (NET/PREFIX or NET/NETMASK). For NFS, also a host name, a wildcard, an"
+                                + " @netgroup or *, optionally with its own rights: CLIENT(OPTION,...). Options: rw, ro, none,"
+                                + " root_squash, no_root_squash, all_squash, anonuid=ID, anongid=ID, secure, insecure, vers=3,"
+                                + " vers=4. Can be repeated. Default: all clients.")
+        List<String> clients = new ArrayList<>();
+
+        @Mixin
+        NfsArguments export = new NfsArguments();
+
+        @Option(
+                names = "--option",
+                paramLabel = "KEY=VALUE",
+                description = "Set an additional option of the SMB or NFS server for this share. Can be repeated.")
+        Map<String, String> options = new LinkedHashMap<>();
+
+        @Override
+        protected Answer run() {
+            Names.name("group", group);
+            if (nfs) {
+                Names.share(name);
+            } else {
+                Names.smbShare(name);
+            }
+            checkSyntax(clients);
+            GroupDefinition definition = known(group);
+            Share.Protocol protocol = protocol(List.of());
+            String chosen = volume(volume, definition);
+            Map<String, String> derived = export.paths(protocol, name);
+            List<String> allowed = clients(protocol, clients, readOnly, derived);
+            derived.values().removeIf(String::isEmpty);
+            options.putAll(derived);
+            Requests.NewShare share =
+                    new Requests.NewShare(name, protocol, chosen, path, readOnly, guest, allowed, options);
+            // the rules of a share, applied before anything is sent
+            share.as(1);
+            return session()
+                    .await(operations()
+                            .shares()
+                            .createShares(new Requests.NewShares(group, List.of(share)), operator()));
+        }
+    }
+
+    @Command(
+            name = "list",
+            description = "List SMB shares and NFS exports.",
+            footer = {"", "Example: sfo share list g1"})
+    static final class ListVerb extends Look {
+        @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Show only this group.")
+        @Nullable
+        String group;
+
+        @Override
+        protected Answer run() {
+            Map<String, List<Share>> shares = new LinkedHashMap<>();
+            for (Views.GroupView view : status(group).groups()) {
+                shares.put(view.definition().name(), view.definition().shares());
+            }
+            return Answer.done("", shares);
+        }
+
+        @Override
+        protected String render(Object body) {
+            Table table = new Table("").row("GROUP", "SHARE", "TYPE", "VOLUME", "PATH", "ACCESS", "CLIENTS");
+            ((Map<?, ?>) body)
+                    .forEach((name, list) ->
+                            ((List<?>) list).forEach(share -> row(table, String.valueOf(name), (Share) share)));
+            return table.text(session().console.width());
+        }
+    }
+
+    /** @param first what stands before the share */
+    static void row(Table table, String first, Share share) {
+        table.row(
+                first,
+                share.name(),
+                share.protocol().name().toLowerCase(Locale.ROOT),
+                share.volume(),
+                share.path().isEmpty() ? "data" : share.path(),
+                ShareAccess.rights(share),
+                ShareAccess.describe(share));
+    }
+
+    @Command(
+            name = "set",
+            description = "Change a share. Settings that you do not specify stay the same.",
+            footer = {
+                "",
+                "Examples:",
+                "  sfo share set g1 docs --read-only",
+                "  sfo share set g1 docs --read-write --client 10.77.0.0/24 --client 10.78.0.5",
+                "  sfo share set g1 docs --nfs --client \"10.0.0.5(rw)\" --client \"*.example.com(ro)\"",
+                "  sfo share set g1 docs --everyone"
+            })
+    static final class SetVerb extends OnShare {
+        @Option(names = "--read-only", description = "Make the share read-only.")
+        boolean readOnly;
+
+        @Option(names = "--read-write", description = "Make the share writable.")
+        boolean readWrite;
+
+        @Option(
+                names = "--guest",
+                negatable = true,
+                description = "Allow or deny access without a user name and password.")
+        @Nullable
+        Boolean guest;
+
+        @Option(
+                names = "--client",
+                paramLabel = "CLIENT",
+                description =
+                        "Replace the list of allowed clients. CLIENT is an address or a network (NET/PREFIX or NET/NETMASK). For NFS, also a host name, a wildcard, an"
+                                + " @netgroup or *, optionally with its own rights: CLIENT(OPTION,...). Options: rw, ro, none,"
+                                + " root_squash, no_root_squash, all_squash, anonuid=ID, anongid=ID, secure, insecure, vers=3,"
+                                + " vers=4. Can be repeated.")
+        @Nullable
+        List<String> clients;
+
+        @Mixin
+        NfsArguments export = new NfsArguments();
+
+        @Option(names = "--everyone", description = "Allow access from all clients.")
+        boolean everyone;
+
+        @Option(
+                names = "--option",
+                paramLabel = "KEY=VALUE",
+                description = "Set an additional option of the SMB or NFS server for this share. Can be repeated.")
+        Map<String, String> options = new LinkedHashMap<>();
+
+        @Override
+        protected Answer run() {
+            if ((readOnly && readWrite) || (everyone && clients != null)) {
+                throw new Session.Usage(
+                        "--read-only cannot be combined with --read-write, nor --client with --everyone");
+            }
+            Optional<Boolean> only = readOnly || readWrite ? Optional.of(readOnly) : Optional.empty();
+            Optional<List<String>> given = everyone ? Optional.of(List.of()) : Optional.ofNullable(clients);
+            given.ifPresent(this::checkSyntax);
+            if (only.isEmpty() && given.isEmpty() && guest == null && options.isEmpty() && export.isEmpty()) {
+                throw new Session.Usage("nothing to change: expected --read-only, --read-write, --guest, --no-guest,"
+                        + " --client, --everyone, --mount-path or --option");
+            }
+            List<Share> named = named(known(group));
+            Share.Protocol protocol = protocol(named);
+            Optional<Share> before =
+                    named.stream().filter(share -> share.protocol() == protocol).findFirst();
+            boolean staysReadOnly = only.or(() -> before.map(Share::readOnly)).orElse(false);
+            Map<String, String> derived = export.paths(protocol, name);
+            Optional<List<String>> allowed = given.map(list -> clients(protocol, list, staysReadOnly, derived));
+            options.putAll(derived);
+            return session()
+                    .await(operations()
+                            .shares()
+                            .changeShare(
+                                    new Requests.ShareChange(
+                                            group, name, protocol, only, Optional.ofNullable(guest), allowed, options),
+                                    operator()));
+        }
+    }
+
+    @Command(
+            name = "destroy",
+            description = "Remove a share. The directory and its contents are kept.",
+            footer = {"", "Example: sfo share destroy g1 docs"})
+    static final class Destroy extends OnShare {
+        @Override
+        protected Answer run() {
+            Share.Protocol protocol = protocol(named(known(group)));
+            if (!session().confirmed("Remove " + protocol + " share " + name + " from group " + group + "?", yes)) {
+                return Session.unchanged();
+            }
+            return session().await(operations().shares().destroyShare(group, protocol, name, operator()));
+        }
+    }
+}

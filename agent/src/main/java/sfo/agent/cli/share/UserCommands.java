@@ -1,0 +1,241 @@
+package sfo.agent.cli.share;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import sfo.agent.cli.command.CommandGroup;
+import sfo.agent.cli.command.Look;
+import sfo.agent.cli.command.Session;
+import sfo.agent.cli.command.Subcommand;
+import sfo.agent.cli.render.Table;
+import sfo.agent.operations.UserOperations.Password;
+import sfo.agent.operations.UserOperations.UserView;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.Requests;
+import sfo.protocol.model.GroupUser;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Names;
+
+@Command(
+        name = "user",
+        description = "Manage the users of a group's shares. They have the same IDs on every member.",
+        subcommands = {
+            UserCommands.Add.class,
+            UserCommands.Passwd.class,
+            UserCommands.SetVerb.class,
+            UserCommands.ListVerb.class,
+            UserCommands.Remove.class
+        })
+final class UserCommands extends CommandGroup {
+    private static final Pattern GROUP = Pattern.compile("([^:]*)(?::(\\d{1,10}))?");
+
+    abstract static class OnUser extends Subcommand {
+        @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
+        String group = "";
+
+        @Parameters(index = "1", paramLabel = "NAME", description = "The user's name.")
+        String name = "";
+
+        /** Validates the arguments before a prompt. */
+        final void validate() {
+            GroupUser.name("user", name);
+            known(group);
+        }
+    }
+
+    private static Map<String, Optional<Long>> unixGroups(List<String> values) {
+        Map<String, Optional<Long>> groups = new TreeMap<>();
+        for (String value : values) {
+            Matcher parts = GROUP.matcher(value);
+            if (!parts.matches()) {
+                throw new Invalid("Unix group", value, "NAME or NAME:ID, such as staff or staff:2000");
+            }
+            groups.put(
+                    GroupUser.name("Unix group", parts.group(1)),
+                    Optional.ofNullable(parts.group(2)).map(Long::valueOf));
+        }
+        return groups;
+    }
+
+    @Command(
+            name = "add",
+            description = {
+                "Add a user. Run this command on the active appliance.",
+                "Every member gets a Unix account without a shell. An account that already exists on this appliance keeps its"
+                        + " IDs and groups."
+            },
+            footer = {
+                "",
+                "Examples:",
+                "  sfo user add g1 alice --group staff",
+                "  sfo user add g1 bob --uid 1001 --password /root/bob"
+            })
+    static final class Add extends OnUser {
+        @Option(
+                names = "--uid",
+                paramLabel = "ID",
+                description = "The user's ID. Default: the next unused ID from 70000.")
+        @Nullable
+        Long uid;
+
+        @Option(
+                names = "--group",
+                paramLabel = "NAME[:ID]",
+                split = ",",
+                description = "Add the user to this Unix group, which is created if necessary. Can be repeated.")
+        List<String> groups = new ArrayList<>();
+
+        @Mixin
+        PasswordSource password = new PasswordSource();
+
+        @Option(names = "--no-password", description = "Do not set an SMB password. An existing one is kept.")
+        boolean noPassword;
+
+        @Option(
+                names = "--passdb",
+                paramLabel = "FILE",
+                description = "Copy the user's password from the passdb.tdb of another Samba server.")
+        @Nullable
+        String passdb;
+
+        @Option(
+                names = "--server-sid",
+                paramLabel = "SID",
+                description =
+                        "With --passdb: the other server's SID, as shown there by: net getlocalsid. The user keeps its"
+                                + " SID, so that Windows ACLs stay valid. Use it for the group's first user, before its first SMB share.")
+        @Nullable
+        String serverSid;
+
+        private Password secret() {
+            if (serverSid != null && (passdb == null || !serverSid.matches("S-1-5-21(-\\d{1,10}){3}"))) {
+                throw new Invalid("--server-sid", serverSid, "a SID such as S-1-5-21-11-22-33, together with --passdb");
+            }
+            if (passdb != null) {
+                return new Password.Copied(session().console.folder().resolve(passdb), Optional.ofNullable(serverSid));
+            }
+            return noPassword ? new Password.None() : new Password.Typed(password.read(session(), name));
+        }
+
+        @Override
+        protected Answer run() {
+            validate();
+            if (Stream.of(noPassword, password.file != null, passdb != null)
+                            .filter(given -> given)
+                            .count()
+                    > 1) {
+                throw new Session.Usage("expected only one of --password, --passdb and --no-password");
+            }
+            Requests.NewUser user = new Requests.NewUser(group, name, Optional.ofNullable(uid), unixGroups(groups));
+            return session().await(operations().users().addUser(user, secret(), operator()));
+        }
+    }
+
+    @Command(
+            name = "passwd",
+            description = "Set a user's SMB password. Run this command on the active appliance.",
+            footer = {"", "Example: sfo user passwd g1 alice"})
+    static final class Passwd extends OnUser {
+        @Mixin
+        PasswordSource password = new PasswordSource();
+
+        @Override
+        protected Answer run() {
+            validate();
+            return session()
+                    .await(operations().users().setPassword(group, name, password.read(session(), name), operator()));
+        }
+    }
+
+    @Command(
+            name = "set",
+            description = "Change a user's Unix groups on every member.",
+            footer = {"", "Example: sfo user set g1 alice --group finance --remove-group staff"})
+    static final class SetVerb extends OnUser {
+        @Option(
+                names = "--group",
+                paramLabel = "NAME[:ID]",
+                split = ",",
+                description = "Add the user to this Unix group, which is created if necessary. Can be repeated.")
+        List<String> joined = new ArrayList<>();
+
+        @Option(
+                names = "--remove-group",
+                paramLabel = "NAME",
+                split = ",",
+                description = "Remove the user from this Unix group. Can be repeated.")
+        List<String> left = new ArrayList<>();
+
+        @Override
+        protected Answer run() {
+            validate();
+            if (joined.isEmpty() && left.isEmpty()) {
+                throw new Session.Usage("nothing to change: expected --group or --remove-group");
+            }
+            return session()
+                    .await(operations().users().changeGroups(group, name, unixGroups(joined), left, operator()));
+        }
+    }
+
+    @Command(
+            name = "list",
+            description = "List a group's users. Only the active appliance can show who has an SMB password.",
+            footer = {"", "Example: sfo user list g1"})
+    static final class ListVerb extends Look {
+        @Parameters(paramLabel = "GROUP", description = "The group's name.")
+        String group = "";
+
+        @Override
+        protected Answer run() {
+            return session().await(operations().users().users(Names.name("group", group)));
+        }
+
+        @Override
+        protected String render(Object body) {
+            Table table = new Table("").row("USER", "UID", "GROUPS", "SMB PASSWORD");
+            for (Object item : (List<?>) body) {
+                UserView user = (UserView) item;
+                table.row(
+                        user.name(),
+                        user.account()
+                                .map(account -> Long.toString(account.uid()))
+                                .orElse("-"),
+                        user.account().map(ListVerb::groups).orElse("(added with smbpasswd)"),
+                        user.password().map(set -> set ? "set" : "none").orElse("unknown"));
+            }
+            return table.text(session().console.width());
+        }
+
+        private static String groups(GroupUser user) {
+            return Stream.concat(Stream.of(user.primaryGroup()), user.supplementaryGroups().stream())
+                    .map(name -> name + ":" + user.groups().get(name))
+                    .collect(Collectors.joining(" "));
+        }
+    }
+
+    @Command(
+            name = "remove",
+            description = "Remove a user and end its SMB sessions. Its files and its Unix accounts are kept.",
+            footer = {"", "Example: sfo user remove g1 alice"})
+    static final class Remove extends OnUser {
+        @Override
+        protected Answer run() {
+            validate();
+            if (!session().confirmed("Remove user " + name + " from group " + group + "?", yes)) {
+                return Session.unchanged();
+            }
+            return session().await(operations().users().removeUser(group, name, operator()));
+        }
+    }
+}

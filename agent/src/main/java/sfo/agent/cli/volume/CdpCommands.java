@@ -1,0 +1,182 @@
+package sfo.agent.cli.volume;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+import sfo.agent.cli.command.CommandGroup;
+import sfo.agent.cli.command.Look;
+import sfo.agent.cli.command.Session;
+import sfo.agent.cli.command.Subcommand;
+import sfo.agent.cli.render.MirrorTable;
+import sfo.agent.cli.render.Render;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
+
+@Command(
+        name = "cdp",
+        aliases = "volume",
+        description = "Manage a group's volumes and their replication (AutoCDP).",
+        subcommands = {
+            CdpCreate.class,
+            CdpCommands.Show.class,
+            CdpFound.class,
+            GrowVolume.class,
+            CdpCommands.Enable.class,
+            CdpCommands.Disable.class,
+            CdpCommands.Resync.class,
+            CdpCommands.Destroy.class
+        })
+public final class CdpCommands extends CommandGroup {
+    /** A volume, found by its name alone where only one group has it. */
+    record Found(GroupDefinition group, String volume) {}
+
+    abstract static class OnVolume extends Subcommand {
+        @Parameters(
+                arity = "0..1",
+                paramLabel = "[GROUP/]VOLUME",
+                description = "The volume. GROUP is required if several groups have a volume of this name.")
+        @Nullable
+        String name;
+
+        final Found found() {
+            List<GroupDefinition> all =
+                    groups().stream().map(Views.GroupView::definition).toList();
+            List<String> there = all.stream()
+                    .flatMap(g -> g.volumes().stream().map(v -> g.name() + "/" + v.name()))
+                    .toList();
+            if (name != null) {
+                return find(name, all, there);
+            }
+            if (!session().console.canAsk()) {
+                throw new Session.Usage("VOLUME is missing: expected " + oneOf(there, "sfo cdp create"));
+            }
+            return session().ask("volume", there.size() == 1 ? there.get(0) : "", text -> find(text, all, there));
+        }
+
+        private static Found find(String text, List<GroupDefinition> all, List<String> there) {
+            List<Found> fitting = all.stream()
+                    .flatMap(g -> g.volumes().stream()
+                            .filter(v -> text.equals(v.name()) || text.equals(g.name() + "/" + v.name()))
+                            .map(v -> new Found(g, v.name())))
+                    .toList();
+            if (fitting.size() != 1) {
+                throw new Invalid("volume", text, oneOf(there, "sfo cdp create"));
+            }
+            return fitting.get(0);
+        }
+
+        /** @param question the confirmation prompt, with VOLUME in place of the name; empty for no prompt */
+        final Answer act(Requests.VolumeVerb verb, String question) {
+            Found found = found();
+            if (!question.isEmpty()
+                    && !session()
+                            .confirmed(question.replace("VOLUME", found.group().name() + "/" + found.volume()), yes)) {
+                return Session.unchanged();
+            }
+            return session()
+                    .await(operations().volumes().volume(verb, found.group().name(), found.volume(), operator()));
+        }
+
+        @Override
+        protected String render(Object body) {
+            return Render.any(body, session().now(), session().console.width());
+        }
+    }
+
+    @Command(
+            name = "show",
+            description = "Show volumes, their replication state, and how long a replica has been out of date.",
+            footer = {"", "Examples:", "  sfo cdp show", "  sfo cdp show tank"})
+    static final class Show extends Look {
+        @Parameters(
+                arity = "0..1",
+                paramLabel = "[GROUP/]VOLUME",
+                description = "Show only this volume, or the volumes of this group.")
+        @Nullable
+        String name;
+
+        @Override
+        protected Answer run() {
+            List<MirrorTable.Row> all = MirrorTable.rows(groups());
+            boolean isGroup = name != null
+                    && all.stream().noneMatch(row -> row.volume().name().equals(name))
+                    && definition(name).isPresent();
+            List<MirrorTable.Row> shown = all.stream()
+                    .filter(row -> name == null
+                            || row.isNamed(name)
+                            || (isGroup && row.name().startsWith(name + "/")))
+                    .toList();
+            if (shown.isEmpty() && name != null && !isGroup) {
+                throw new Invalid(
+                        "volume",
+                        name,
+                        oneOf(all.stream().map(MirrorTable.Row::name).toList(), "sfo cdp create"));
+            }
+            return Answer.done(shown.isEmpty() ? "No volumes found. To create one, run: sfo cdp create" : "", shown);
+        }
+
+        @Override
+        protected String render(Object body) {
+            return MirrorTable.text(
+                    (List<?>) body, verbose, session().now(), session().console.width());
+        }
+    }
+
+    @Command(
+            name = "enable",
+            description = "Resume replication of a volume, and copy the changes made while it was disabled.",
+            footer = {"", "Example: sfo cdp enable tank"})
+    static final class Enable extends OnVolume {
+        @Override
+        protected Answer run() {
+            return act(Requests.VolumeVerb.ENABLE, "");
+        }
+    }
+
+    @Command(
+            name = "disable",
+            description =
+                    "Pause replication of a volume. The volume stays in service, but its replica becomes out of date.",
+            footer = {"", "Example: sfo cdp disable tank"})
+    static final class Disable extends OnVolume {
+        @Override
+        protected Answer run() {
+            return act(
+                    Requests.VolumeVerb.DISABLE, "Pause replication of VOLUME? Its replica will become out of date.");
+        }
+    }
+
+    @Command(
+            name = "resync",
+            description =
+                    "Compare a volume with its replica by checksum and copy the differences (DRBD copies everything)."
+                            + " Failover is unavailable until the resync finishes.",
+            footer = {"", "Example: sfo cdp resync tank"})
+    static final class Resync extends OnVolume {
+        @Override
+        protected Answer run() {
+            return act(Requests.VolumeVerb.RESYNC, "Resync VOLUME? Failover is unavailable until the resync finishes.");
+        }
+    }
+
+    @Command(
+            name = "destroy",
+            description = {
+                "Remove a volume from its group on every member.",
+                "Warning: backing files that the agent created are deleted with all their data. Devices that you"
+                        + " supplied, files added with --keep-data and subvolumes that existed before are left unchanged."
+            },
+            footer = {"", "Example: sfo cdp destroy g1/tank"})
+    static final class Destroy extends OnVolume {
+        @Override
+        protected Answer run() {
+            return act(
+                    Requests.VolumeVerb.DESTROY,
+                    "Destroy volume VOLUME? Backing files created by the agent will be deleted with all their data.");
+        }
+    }
+}

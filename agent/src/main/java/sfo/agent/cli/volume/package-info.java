@@ -1,0 +1,5 @@
+/** {@code sfo cdp}: volumes and their mirrors. */
+@NullMarked
+package sfo.agent.cli.volume;
+
+import org.jspecify.annotations.NullMarked;
