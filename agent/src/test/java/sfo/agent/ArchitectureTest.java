@@ -53,7 +53,7 @@ class ArchitectureTest {
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage(
-                    "sfo.agent.operations.local",
+                    "sfo.agent.operations.local..",
                     "sfo.agent.group",
                     "sfo.agent.failover",
                     "sfo.agent.backup",

@@ -35,7 +35,7 @@ import sfo.agent.join.Renewals;
 import sfo.agent.membership.HelloClient;
 import sfo.agent.membership.HelloServer;
 import sfo.agent.membership.PeerRegistry;
-import sfo.agent.operations.local.LocalCertificates;
+import sfo.agent.operations.local.appliance.LocalCertificates;
 import sfo.agent.tls.Certificates;
 import sfo.agent.tls.Credentials;
 import sfo.agent.tls.Keys;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import sfo.agent.operations.PackageOperations;
-import sfo.agent.operations.local.LocalPackages;
+import sfo.agent.operations.local.appliance.LocalPackages;
 import sfo.ops.exec.Exec;
 import sfo.ops.packages.Apt;
 import sfo.protocol.control.Answer;

@@ -23,7 +23,7 @@ import picocli.CommandLine.Command;
 import sfo.agent.membership.HelloClient;
 import sfo.agent.membership.HelloServer;
 import sfo.agent.membership.PeerEndpoint;
-import sfo.agent.operations.local.LocalPeers;
+import sfo.agent.operations.local.appliance.LocalPeers;
 import sfo.agent.tls.Keys;
 import sfo.agent.tls.Tls;
 import sfo.config.load.Settings;

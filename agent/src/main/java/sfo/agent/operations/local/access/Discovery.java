@@ -1,0 +1,108 @@
+package sfo.agent.operations.local.access;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import sfo.agent.failover.StepRunner;
+import sfo.agent.group.Groups;
+import sfo.agent.rules.definition.DiscoveryRules;
+import sfo.agent.rules.group.GroupRules.Standing;
+import sfo.agent.rules.group.GroupViews;
+import sfo.ops.api.Call;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.Views.CheckView;
+import sfo.protocol.control.Views.StorageView;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
+
+/**
+ * What this appliance's disks have that a pattern of a group matches, and that stays behind. Looked at when a failover, or
+ * whatever else was asked for, is done, so that only its answer waits for it; and for the status, the first time and then once a minute.
+ */
+public final class Discovery {
+    private static final Duration LIMIT = Groups.STORAGE_SCAN;
+    private static final Duration FRESH = Duration.ofMinutes(1);
+
+    private record Look(long began, List<GroupDefinition> held, CompletionStage<List<StorageView>> storage) {}
+
+    private final StepRunner runner;
+    private final GroupAccess access;
+    private Look last = new Look(0, List.of(), CompletableFuture.completedFuture(List.of()));
+
+    public Discovery(StepRunner runner, GroupAccess access) {
+        this.runner = runner;
+        this.access = access;
+    }
+
+    private CompletionStage<List<StorageView>> look(Set<String> patterns) {
+        return patterns.isEmpty()
+                ? CompletableFuture.completedFuture(List.of())
+                : runner.blocking(() -> runner.host().storage(DiscoveryRules.wanted(patterns), Call.within(LIMIT)))
+                        .toCompletableFuture()
+                        // a status is told also while every thread waits for a dead disk
+                        .completeOnTimeout(
+                                DiscoveryRules.unanswered(patterns), 2 * LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /** What is wrong, by the name of each group that is served here. */
+    public CompletionStage<Map<String, List<Reason>>> served(List<GroupViews.Known> known) {
+        List<GroupDefinition> held = definitions(known, k -> k.standing() == Standing.HOLDS);
+        return lately(held)
+                .thenApply(storage -> held.stream()
+                        .collect(Collectors.toMap(
+                                GroupDefinition::name,
+                                group ->
+                                        DiscoveryRules.findings(definitions(known, k -> true), group, true, storage))));
+    }
+
+    private synchronized CompletionStage<List<StorageView>> lately(List<GroupDefinition> held) {
+        if (!held.equals(last.held()) || System.nanoTime() - last.began() > FRESH.toNanos()) {
+            last = new Look(System.nanoTime(), held, look(patterns(held)));
+        }
+        return last.storage();
+    }
+
+    /** The answer to what was asked of a group, with what was found beside it. */
+    public CompletionStage<Answer> beside(String group, CompletionStage<Answer> asked) {
+        return asked.thenCompose(answer -> access.snapshots()
+                .thenCompose(known -> findings(known, group))
+                .exceptionally(e -> List.of(DiscoveryRules.unknown(
+                        group, String.valueOf((e.getCause() == null ? e : e.getCause()).getMessage()))))
+                .thenApply(found -> found.isEmpty() ? answer : with(answer, found)));
+    }
+
+    private CompletionStage<List<Reason>> findings(List<GroupViews.Known> known, String name) {
+        Predicate<GroupViews.Known> asked =
+                k -> k.state().definition().stream().anyMatch(d -> d.name().equals(name));
+        List<GroupDefinition> group = definitions(known, asked);
+        boolean held = known.stream().anyMatch(asked.and(k -> k.standing() == Standing.HOLDS));
+        return look(patterns(group))
+                .thenApply(storage -> group.stream()
+                        .flatMap(one ->
+                                DiscoveryRules.findings(definitions(known, k -> true), one, held, storage).stream())
+                        .toList());
+    }
+
+    private static Set<String> patterns(List<GroupDefinition> groups) {
+        return groups.stream().flatMap(group -> group.patterns().stream()).collect(Collectors.toSet());
+    }
+
+    /** Of groups that are not destroyed. */
+    public static List<GroupDefinition> definitions(List<GroupViews.Known> known, Predicate<GroupViews.Known> which) {
+        return known.stream()
+                .filter(which.and(k -> !k.state().destroyed()))
+                .flatMap(k -> k.state().definition().stream())
+                .toList();
+    }
+
+    private static Answer with(Answer answer, List<Reason> more) {
+        Answer all = answer.besides(more);
+        return answer.body().orElse("") instanceof CheckView check ? all.with(check.besides(more)) : all;
+    }
+}

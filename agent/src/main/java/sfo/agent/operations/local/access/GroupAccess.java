@@ -1,0 +1,209 @@
+package sfo.agent.operations.local.access;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import sfo.agent.group.GroupMember;
+import sfo.agent.group.Groups;
+import sfo.agent.group.GroupsPart;
+import sfo.agent.rules.group.GroupRules.Standing;
+import sfo.agent.rules.group.GroupViews;
+import sfo.agent.rules.member.MemberRules;
+import sfo.agent.rules.member.OperatorRequest;
+import sfo.agent.runtime.AgentContext;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Progress;
+import sfo.protocol.control.Requests.Operator;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
+
+/** Reads the state of this appliance's groups and submits requests to their actors. All local operations share it. */
+public final class GroupAccess {
+    public static final Duration LOOK = Duration.ofSeconds(3);
+
+    private final AgentContext agent;
+    private final GroupsPart part;
+    public final PrerequisiteChecks prerequisites = new PrerequisiteChecks(this);
+
+    public GroupAccess(AgentContext agent, GroupsPart part) {
+        this.agent = agent;
+        this.part = part;
+    }
+
+    public List<Reason> diskFault() {
+        return agent.diskFault().stream()
+                .map(
+                        fault -> new Reason(
+                                "DISK-UNWRITABLE",
+                                Reason.Weight.BLOCKS,
+                                fault + "; running services are not affected",
+                                "free disk space or make the directory writable; stop the agent before remounting the file system"))
+                .toList();
+    }
+
+    /** Nothing is begun that could not be stored. */
+    Optional<Answer> unstorable() {
+        List<Reason> fault = diskFault();
+        return fault.isEmpty()
+                ? Optional.empty()
+                : Optional.of(Answer.refused("Request refused. No changes were made.", fault));
+    }
+
+    /** What speaks against changing what travels with the group, at this moment and here. */
+    public Optional<Answer> notNow(String group, GroupViews.Known s) {
+        if (s.state().definition().isEmpty() || s.state().destroyed()) {
+            return Optional.of(unknown(group, List.of()));
+        }
+        if (s.state().openOperation().isPresent()) {
+            return Optional.of(MemberRules.busy(group, s.state().openOperation().get()));
+        }
+        return s.standing() == Standing.HOLDS
+                ? unstorable()
+                : Optional.of(Answer.refused(
+                        "group " + group + " is not active on this appliance: run the command on "
+                                + s.state().claim().appliance(),
+                        List.of()));
+    }
+
+    public CompletionStage<List<Views.MemberView>> members() {
+        return agent.members().exceptionally(restarting -> List.of());
+    }
+
+    /** The appliances for which this one has a fence device. */
+    List<String> fenceable() {
+        return agent.settings().fenceable();
+    }
+
+    public String self() {
+        return agent.settings().appliance();
+    }
+
+    public CompletionStage<List<GroupViews.Known>> snapshots() {
+        return names().thenCompose(groups -> {
+                    List<CompletableFuture<GroupViews.Known>> all =
+                            groups.stream().map(this::snapshot).toList();
+                    return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
+                            .thenApply(done ->
+                                    all.stream().map(CompletableFuture::join).toList());
+                })
+                .orTimeout(LOOK.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    public CompletableFuture<GroupViews.Known> snapshot(String group) {
+        CompletableFuture<GroupViews.Known> reply = new CompletableFuture<>();
+        part.registry().tell(new Groups.ToMember(group, new GroupMember.Show(reply)));
+        return reply.orTimeout(LOOK.toMillis(), TimeUnit.MILLISECONDS).exceptionally(e -> {
+            throw new IllegalStateException("group " + group + " is not responding; see the agent's log", e);
+        });
+    }
+
+    /** The surveys of those appliances that answer. */
+    public CompletionStage<List<Views.SurveyView>> survey(List<String> appliances) {
+        return survey(appliances, false, Optional.empty());
+    }
+
+    /** @param group the group for which each appliance is to report its findings */
+    public CompletionStage<List<Views.SurveyView>> survey(
+            List<String> appliances, boolean storage, Optional<GroupDefinition> group) {
+        List<CompletableFuture<Optional<Views.SurveyView>>> all = appliances.stream()
+                .map(appliance -> {
+                    CompletableFuture<Views.SurveyView> reply = new CompletableFuture<>();
+                    part.registry().tell(new Groups.Survey(appliance, storage, group, reply));
+                    return reply.orTimeout(LOOK.toMillis(), TimeUnit.MILLISECONDS)
+                            .thenApply(Optional::of)
+                            .exceptionally(silent -> Optional.empty());
+                })
+                .toList();
+        return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
+                .thenApply(done -> all.stream()
+                        .map(CompletableFuture::join)
+                        .flatMap(Optional::stream)
+                        .toList());
+    }
+
+    public Path mountPoint(String group, String volume) {
+        return part.host().mountPoint(group, volume);
+    }
+
+    public CompletionStage<Answer> ifKnown(String group, Function<GroupViews.Known, CompletionStage<Answer>> next) {
+        return names().thenCompose(names -> {
+            CompletionStage<Answer> unknown = CompletableFuture.completedFuture(unknown(group, names));
+            return names.contains(group)
+                    ? snapshot(group).thenCompose(s -> s.state().definition().isPresent() ? next.apply(s) : unknown)
+                    : unknown;
+        });
+    }
+
+    public CompletionStage<Answer> change(String group, UnaryOperator<GroupDefinition> change, String done, Operator by) {
+        return wish(group, false, new OperatorRequest.Change(change, done, by), GroupAccess::unseen);
+    }
+
+    /**
+     * Goes on if the change can be made here and now, makes sense, and no member lacks anything for it.
+     *
+     * @param next is given the group as it is before
+     */
+    public CompletionStage<Answer> ifPossible(
+            String group,
+            UnaryOperator<GroupDefinition> change,
+            Function<GroupDefinition, CompletionStage<Answer>> next) {
+        return snapshot(group).thenCompose(s -> {
+            Optional<Answer> refused = notNow(group, s);
+            if (refused.isPresent()) {
+                return CompletableFuture.completedFuture(refused.get());
+            }
+            GroupDefinition now = s.state().definition().orElseThrow();
+            GroupDefinition then;
+            try {
+                then = change.apply(now);
+            } catch (IllegalArgumentException e) {
+                return CompletableFuture.completedFuture(Answer.of(ExitCode.USAGE, String.valueOf(e.getMessage())));
+            }
+            return prerequisites.guard(now, then, () -> next.apply(now));
+        });
+    }
+
+    public static void unseen(Progress news) {
+        // nobody looks on
+    }
+
+    /** @param made whether a group that is not known yet is made */
+    public CompletionStage<Answer> wish(String group, boolean made, OperatorRequest wish, Consumer<Progress> progress) {
+        return names().thenCompose(known -> {
+            if (!made && !known.contains(group)) {
+                return CompletableFuture.completedFuture(unknown(group, known));
+            }
+            Optional<Answer> refused = wish instanceof OperatorRequest.ShowPlan ? Optional.empty() : unstorable();
+            if (refused.isPresent()) {
+                return CompletableFuture.completedFuture(refused.get());
+            }
+            CompletableFuture<Answer> reply = new CompletableFuture<>();
+            part.registry().tell(new Groups.ToMember(group, new GroupMember.Wanted(wish, reply, progress)));
+            return reply;
+        });
+    }
+
+    public CompletableFuture<List<String>> names() {
+        CompletableFuture<List<String>> names = new CompletableFuture<>();
+        part.registry().tell(new Groups.Names(names::complete));
+        return names.orTimeout(LOOK.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    public static Answer unknown(String group, List<String> known) {
+        return Answer.of(
+                ExitCode.USAGE,
+                "group \"" + group + "\": expected "
+                        + (known.isEmpty()
+                                ? "an existing group, but there are none; run: sfo group create"
+                                : "one of " + String.join(", ", known)));
+    }
+}

@@ -1,0 +1,160 @@
+package sfo.agent.operations.local.access;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import sfo.agent.group.Failures;
+import sfo.agent.group.GroupsPart;
+import sfo.agent.rules.definition.SkipRules;
+import sfo.agent.rules.group.GroupRules.Standing;
+import sfo.agent.rules.group.GroupViews;
+import sfo.agent.rules.group.PassedChecks;
+import sfo.agent.rules.group.SurveyRules;
+import sfo.agent.rules.readiness.CheckVerdict;
+import sfo.agent.rules.readiness.HostRules;
+import sfo.agent.rules.readiness.MaintenanceRules;
+import sfo.agent.rules.readiness.UndoRules;
+import sfo.ops.api.Call;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
+
+/** Adds to the answers of the group's actor what only a look at the hosts can tell. */
+public final class HealthChecks {
+    private static final Duration LIMIT = Duration.ofSeconds(2);
+
+    private final GroupsPart part;
+    private final GroupAccess access;
+
+    /** At most one probe for each group, so that a hung volume blocks only one thread. */
+    private final Map<String, CompletableFuture<List<Reason>>> probes = new ConcurrentHashMap<>();
+
+    public HealthChecks(GroupsPart part, GroupAccess access) {
+        this.part = part;
+        this.access = access;
+    }
+
+    /** What clients cannot use of a group that is served here. */
+    public CompletableFuture<List<Reason>> unusable(GroupViews.Known known) {
+        if (known.standing() != Standing.HOLDS || known.state().openOperation().isPresent()) {
+            return completedFuture(List.of());
+        }
+        List<String> skipped = known.state().skipped();
+        GroupDefinition group = SkipRules.without(known.state().definition().orElseThrow(), skipped);
+        return probes.compute(
+                        group.name(),
+                        (name, running) -> running != null && !running.isDone()
+                                ? running
+                                : part.runner()
+                                        .blocking(() -> part.host().unusable(group, Call.within(LIMIT)))
+                                        .toCompletableFuture())
+                .exceptionally(e -> incomplete(Failures.why(e)))
+                .completeOnTimeout(
+                        incomplete("timed out waiting for the group's volumes"),
+                        LIMIT.toMillis(),
+                        TimeUnit.MILLISECONDS)
+                .thenApply(found -> Stream.concat(found.stream(), SkipRules.reasons(group.name(), skipped).stream())
+                        .toList());
+    }
+
+    private List<Reason> incomplete(String why) {
+        return List.of(HostRules.incomplete(access.self(), why));
+    }
+
+    /** Adds the resources that were left offline to the answer of a command that succeeded. */
+    public CompletionStage<Answer> withOffline(String group, Answer answer) {
+        if (answer.exit() != ExitCode.DONE) {
+            return completedFuture(answer);
+        }
+        return access.snapshot(group)
+                .thenCompose(known -> unusable(known)
+                        .thenApply(found -> Stream.concat(found.stream(), maintenance(known))
+                                .toList()))
+                .exceptionally(e -> incomplete(Failures.why(e)))
+                .thenApply(found ->
+                        found.stream().noneMatch(reason -> reason.code().equals(SkipRules.OFFLINE))
+                                ? answer.besides(found)
+                                : new Answer(
+                                                answer.exit(),
+                                                answer.text() + "; DEGRADED: some resources are offline",
+                                                answer.reasons(),
+                                                answer.body())
+                                        .besides(found));
+    }
+
+    /** A failover does not wait for the end of this appliance's maintenance, but its operator must know of it. */
+    private Stream<Reason> maintenance(GroupViews.Known known) {
+        return known.state().definition().stream()
+                .filter(group -> known.standing() == Standing.HOLDS
+                        && group.maintenance().contains(access.self()))
+                .flatMap(group -> MaintenanceRules.warnings(group, access.self()).stream());
+    }
+
+    /** Adds the findings of all responding members to the answer of {@code sfo check}. */
+    public CompletionStage<Answer> withFindings(Answer answer) {
+        if (!(answer.body().orElse("") instanceof Views.CheckView check)) {
+            return completedFuture(answer);
+        }
+        String self = access.self();
+        return access.snapshot(check.group()).thenCompose(known -> {
+            GroupDefinition group = known.state().definition().orElseThrow();
+            List<String> asked = group.members().stream()
+                    .filter(member -> member.equals(self) || known.heard().contains(member))
+                    .toList();
+            return access.survey(asked, false, Optional.of(group)).thenApply(surveys -> {
+                List<Reason> reasons = SurveyRules.forCheck(known, self, check.reasons(), asked, surveys);
+                List<String> surveyed =
+                        surveys.stream().map(Views.SurveyView::appliance).toList();
+                return CheckVerdict.of(
+                        check.group(),
+                        self,
+                        known.standing() == Standing.HOLDS,
+                        reasons,
+                        check.dossier(),
+                        PassedChecks.of(known, self, surveyed, access.fenceable(), reasons));
+            });
+        });
+    }
+
+    /** What would make an undo fail after it has interrupted clients. */
+    public CompletionStage<List<Reason>> undoObstacles(String name) {
+        return access.snapshot(name).thenCompose(known -> {
+            if (known.standing() != Standing.HOLDS) {
+                return completedFuture(List.of());
+            }
+            GroupDefinition group = known.state().definition().orElseThrow();
+            return part.runner()
+                    .blocking(() -> part.host().busyMounts(group))
+                    .exceptionally(e -> incomplete(Failures.why(e)))
+                    .thenCombine(
+                            obstaclesAtHome(group, known.heard()),
+                            (busy, home) ->
+                                    Stream.concat(busy.stream(), home.stream()).toList());
+        });
+    }
+
+    private CompletionStage<List<Reason>> obstaclesAtHome(GroupDefinition group, List<String> heard) {
+        if (group.home().equals(access.self())) {
+            return completedFuture(List.of());
+        }
+        return access.survey(heard.stream().filter(group.home()::equals).toList(), false, Optional.of(group))
+                .thenCombine(
+                        access.members(),
+                        (surveys, members) -> surveys.isEmpty()
+                                ? UndoRules.mayReturn(group.home(), Optional.empty(), group.name())
+                                : Stream.concat(
+                                                SurveyRules.forUndo(group, surveys.get(0)).stream(),
+                                                UndoRules.stillJoining(group.home(), members).stream())
+                                        .toList());
+    }
+}

@@ -1,0 +1,89 @@
+package sfo.agent.operations.local.access;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import sfo.agent.rules.readiness.Prerequisites;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
+
+/** Asks a group's members what they have installed, before a change. */
+public final class PrerequisiteChecks {
+    private final GroupAccess access;
+
+    PrerequisiteChecks(GroupAccess access) {
+        this.access = access;
+    }
+
+    /** Runs {@code change} unless a member lacks something that it needs. */
+    public CompletionStage<Answer> guard(
+            GroupDefinition before, GroupDefinition after, Supplier<CompletionStage<Answer>> change) {
+        return surveyReachable(List.copyOf(after.voters())).thenCompose(surveys -> {
+            Map<Boolean, List<Views.SurveyView>> isMember = surveys.stream()
+                    .collect(Collectors.partitioningBy(survey -> after.members().contains(survey.appliance())));
+            List<Reason> missing =
+                    new ArrayList<>(Prerequisites.toChange(before, after, isMember.getOrDefault(true, List.of())));
+            isMember.getOrDefault(false, List.of())
+                    .forEach(witness -> Prerequisites.toVote(after, witness).ifPresent(missing::add));
+            return missing.isEmpty()
+                    ? change.get()
+                    : CompletableFuture.completedFuture(
+                            Answer.refused("Prerequisites are missing. No changes were made.", missing));
+        });
+    }
+
+    /** Runs {@code change} if every member responds, and none reports a finding with this code for the changed group. */
+    public CompletionStage<Answer> unlessFound(GroupDefinition after, String code, Supplier<CompletionStage<Answer>> change) {
+        return surveyReachable(after).thenCompose(surveys -> {
+            List<Reason> found = Stream.concat(
+                            after.members().stream()
+                                    .filter(member -> surveys.stream()
+                                            .noneMatch(
+                                                    survey -> survey.appliance().equals(member)))
+                                    .map(member -> new Reason(
+                                            "MEMBER-SILENT",
+                                            Reason.Weight.BLOCKS,
+                                            member + " is not responding",
+                                            "start the agent on " + member)),
+                            surveys.stream()
+                                    .flatMap(survey -> survey.findings().stream())
+                                    .filter(reason -> reason.code().equals(code))
+                                    .map(reason ->
+                                            new Reason(code, Reason.Weight.BLOCKS, reason.text(), reason.mend())))
+                    .toList();
+            return found.isEmpty()
+                    ? change.get()
+                    : CompletableFuture.completedFuture(
+                            Answer.refused("Not every member is ready for this change. No changes were made.", found));
+        });
+    }
+
+    /** Leaves out failed members, so that commands do not wait for them during an outage. */
+    private CompletionStage<List<Views.SurveyView>> surveyReachable(List<String> appliances) {
+        return reachable(appliances).thenCompose(access::survey);
+    }
+
+    /** The same, with each member's findings for {@code group}. */
+    public CompletionStage<List<Views.SurveyView>> surveyReachable(GroupDefinition group) {
+        return reachable(group.members()).thenCompose(members -> access.survey(members, false, Optional.of(group)));
+    }
+
+    private CompletionStage<List<String>> reachable(List<String> appliances) {
+        return access.members().thenApply(members -> {
+            List<String> reachable = new ArrayList<>(appliances);
+            members.stream()
+                    .filter(member -> !member.self()
+                            && List.of("unreachable", "down", "absent").contains(member.state()))
+                    .forEach(member -> reachable.remove(member.appliance()));
+            return reachable;
+        });
+    }
+}

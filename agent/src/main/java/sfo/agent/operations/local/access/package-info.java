@@ -1,0 +1,5 @@
+/** What the operations of all nouns share: access to the groups' actors, and checks of the hosts. */
+@NullMarked
+package sfo.agent.operations.local.access;
+
+import org.jspecify.annotations.NullMarked;

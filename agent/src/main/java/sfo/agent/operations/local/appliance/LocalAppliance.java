@@ -1,0 +1,110 @@
+package sfo.agent.operations.local.appliance;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import sfo.agent.group.GroupsPart;
+import sfo.agent.group.Services;
+import sfo.agent.operations.ApplianceOperations;
+import sfo.agent.operations.local.access.Discovery;
+import sfo.agent.operations.local.access.GroupAccess;
+import sfo.agent.operations.local.access.HealthChecks;
+import sfo.agent.operations.local.service.LocalServices;
+import sfo.agent.rules.drill.DrillRules;
+import sfo.agent.rules.group.GroupViews;
+import sfo.agent.runtime.AgentContext;
+import sfo.config.load.Settings;
+import sfo.protocol.control.Drill;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.Reason;
+
+/** Reports the state of this appliance, its peers and its groups. */
+public final class LocalAppliance implements ApplianceOperations {
+
+    private final AgentContext agent;
+    private final GroupsPart part;
+    private final GroupAccess access;
+    private final HealthChecks health;
+    private final Discovery discovery;
+
+    public LocalAppliance(AgentContext agent, GroupsPart part, GroupAccess access, HealthChecks health, Discovery discovery) {
+        this.agent = agent;
+        this.part = part;
+        this.access = access;
+        this.health = health;
+        this.discovery = discovery;
+    }
+
+    @Override
+    public CompletionStage<Views.StatusView> status() {
+        CompletionStage<Services.Shown> services = LocalServices.shown(part);
+        return access.snapshots()
+                .thenCompose(snapshots -> {
+                    CompletionStage<Around> around = discovery.served(snapshots).thenCombine(services, Around::new);
+                    List<CompletableFuture<Views.GroupView>> groups = snapshots.stream()
+                            .filter(s -> s.state().definition().stream().anyMatch(d -> d.hasVoter(access.self()))
+                                    && !s.state().destroyed())
+                            .map(s ->
+                                    health.unusable(s).thenCombine(around, (unusable, rest) -> view(s, unusable, rest)))
+                            .toList();
+                    return CompletableFuture.allOf(groups.toArray(CompletableFuture[]::new))
+                            .thenApply(done ->
+                                    groups.stream().map(CompletableFuture::join).toList());
+                })
+                .thenCombine(
+                        access.members(),
+                        (groups, members) -> new Views.StatusView(
+                                access.self(), agent.version(), agent.bootIdentity(), members, groups));
+    }
+
+    /** @param found by group, what its patterns match and what stays behind */
+    private record Around(Map<String, List<Reason>> found, Services.Shown services) {}
+
+    private Views.GroupView view(GroupViews.Known s, List<Reason> unusable, Around around) {
+        String name = s.state().definition().orElseThrow().name();
+        boolean standby = DrillRules.isStandby(s.state(), access.self());
+        Optional<Drill> drill =
+                part.host().drills().flatMap(drills -> drills.last(name)).filter(last -> standby);
+        List<Reason> faults = Stream.of(
+                        standby ? DrillRules.findings(s.state().definition().orElseThrow(), drill) : List.<Reason>of(),
+                        access.diskFault(),
+                        unusable,
+                        around.services().wrong().getOrDefault(name, List.of()))
+                .flatMap(List::stream)
+                .toList();
+        return GroupViews.view(s, access.self(), faults, around.found().getOrDefault(name, List.of()))
+                .withDrill(drill);
+    }
+
+    @Override
+    public List<String> appliances() {
+        return Stream.concat(
+                        Stream.of(access.self())
+                                .filter(self -> !agent.settings().witness()),
+                        agent.settings().servers().stream().map(Settings.Peer::appliance))
+                .toList();
+    }
+
+    @Override
+    public List<String> witnesses() {
+        return agent.settings().peers().stream()
+                .filter(Settings.Peer::witness)
+                .map(Settings.Peer::appliance)
+                .toList();
+    }
+
+    @Override
+    public List<Views.PluginView> plugins() {
+        return part.host().plugins().parallelStream()
+                .map(plugin -> plugin.in(part.host().version(plugin)))
+                .toList();
+    }
+
+    @Override
+    public CompletionStage<List<Views.SurveyView>> survey(List<String> appliances, boolean storage) {
+        return access.survey(appliances, storage, Optional.empty());
+    }
+}

@@ -1,0 +1,170 @@
+package sfo.agent.operations.local.failover;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.LoggerFactory;
+import sfo.agent.group.GroupMember;
+import sfo.agent.group.Groups;
+import sfo.agent.group.GroupsPart;
+import sfo.agent.journal.Journal;
+import sfo.agent.operations.FailoverOperations;
+import sfo.agent.operations.local.access.Discovery;
+import sfo.agent.operations.local.access.GroupAccess;
+import sfo.agent.operations.local.access.HealthChecks;
+import sfo.agent.rules.group.GroupViews;
+import sfo.agent.rules.member.OperatorRequest;
+import sfo.agent.rules.readiness.UndoRules;
+import sfo.agent.runtime.AgentContext;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Progress;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Requests.Operator;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.GroupDefinition;
+
+/** Passes failover and recovery requests to the group's actor, and adds the findings of host probes to its answers. */
+public final class LocalFailovers implements FailoverOperations {
+    private static final Duration LOOK = GroupAccess.LOOK;
+
+    private final AgentContext agent;
+    private final GroupsPart part;
+    private final GroupAccess access;
+    private final HealthChecks health;
+    private final Discovery discovery;
+
+    public LocalFailovers(AgentContext agent, GroupsPart part, GroupAccess access, HealthChecks health, Discovery discovery) {
+        this.agent = agent;
+        this.part = part;
+        this.access = access;
+        this.health = health;
+        this.discovery = discovery;
+    }
+
+    @Override
+    public CompletionStage<Answer> check(String group) {
+        return discovery.beside(
+                group,
+                access.wish(group, false, new OperatorRequest.Check(), GroupAccess::unseen)
+                        .thenCompose(health::withFindings));
+    }
+
+    @Override
+    public CompletionStage<Answer> plan(String group, boolean undo) {
+        return discovery.beside(
+                group,
+                access.wish(group, false, new OperatorRequest.ShowPlan(undo), GroupAccess::unseen)
+                        .thenCompose(plan -> undo && plan.exit() == ExitCode.DONE
+                                ? health.undoObstacles(group).thenApply(plan::besides)
+                                : CompletableFuture.completedFuture(plan)));
+    }
+
+    @Override
+    public CompletionStage<Answer> failover(Requests.Failover failover, Operator by, Consumer<Progress> progress) {
+        return discovery.beside(
+                failover.group(),
+                access.wish(failover.group(), false, new OperatorRequest.Failover(failover, by), progress)
+                        .thenCompose(answer -> health.withOffline(failover.group(), answer)));
+    }
+
+    @Override
+    public CompletionStage<Answer> undo(Requests.Undo undo, Operator by, Consumer<Progress> progress) {
+        return access.wish(undo.group(), false, new OperatorRequest.Undo(undo, by), progress)
+                .thenCompose(answer -> undo.dryRun() && answer.exit() == ExitCode.DONE
+                        ? health.undoObstacles(undo.group())
+                                .thenApply(found -> UndoRules.refusing(found, Optional.empty(), true)
+                                                .isEmpty()
+                                        ? answer.besides(found)
+                                        : Answer.refused("The undo would fail. No changes were made.", found))
+                        : CompletableFuture.completedFuture(answer));
+    }
+
+    @Override
+    public CompletionStage<Answer> resume(String group, List<String> skip, Operator by, Consumer<Progress> progress) {
+        return access.wish(group, false, new OperatorRequest.Resume(by, skip), progress)
+                .thenCompose(answer -> health.withOffline(group, answer));
+    }
+
+    @Override
+    public CompletionStage<Answer> resolve(String group, Operator by) {
+        return access.wish(group, false, new OperatorRequest.Resolve(by), GroupAccess::unseen)
+                .thenApplyAsync(this::seenTo);
+    }
+
+    /** Whoever resolves a group has seen to what a repair of the journal may have lost. */
+    private Answer seenTo(Answer resolved) {
+        if (resolved.exit() == ExitCode.DONE && agent.journalRepair().isPresent()) {
+            try {
+                Journal.acknowledgeRepair(agent.settings().data());
+            } catch (IOException e) {
+                LoggerFactory.getLogger(LocalFailovers.class)
+                        .warn(
+                                "failed to clear the journal repair warning, so it will be shown again: {}",
+                                e.toString());
+            }
+        }
+        return resolved;
+    }
+
+    @Override
+    public CompletionStage<Answer> history(Optional<String> group) {
+        return access.names()
+                .thenCompose(known -> group.filter(g -> !known.contains(g))
+                        .<CompletionStage<Answer>>map(
+                                g -> CompletableFuture.completedFuture(GroupAccess.unknown(g, known)))
+                        .orElseGet(() -> historyOf(group)));
+    }
+
+    private CompletionStage<Answer> historyOf(Optional<String> group) {
+        return access.snapshots().thenCompose(all -> {
+            List<CompletableFuture<Views.SagaView>> sagas = new ArrayList<>();
+            for (GroupViews.Known s : all) {
+                String name = s.state().definition().map(GroupDefinition::name).orElse("");
+                if (group.isEmpty() || group.get().equals(name)) {
+                    for (String saga : s.state().operations()) {
+                        CompletableFuture<Views.SagaView> view = new CompletableFuture<>();
+                        part.registry().tell(new Groups.ToMember(name, new GroupMember.ShowSaga(saga, view)));
+                        sagas.add(view);
+                    }
+                }
+            }
+            return CompletableFuture.allOf(sagas.toArray(CompletableFuture[]::new))
+                    .orTimeout(LOOK.toMillis(), TimeUnit.MILLISECONDS)
+                    .thenApply(done -> Answer.done(
+                            sagas.size() == 1 ? "1 operation" : sagas.size() + " operations",
+                            sagas.stream()
+                                    .map(CompletableFuture::join)
+                                    .sorted((a, b) -> b.started().compareTo(a.started()))
+                                    .toList()));
+        });
+    }
+
+    @Override
+    public CompletionStage<Answer> checkpoint(String group) {
+        return access.names()
+                .thenCompose(known -> known.contains(group)
+                        ? checkpointOf(group)
+                        : CompletableFuture.completedFuture(GroupAccess.unknown(group, known)));
+    }
+
+    private CompletionStage<Answer> checkpointOf(String group) {
+        return access.snapshot(group).thenCompose(s -> {
+            List<String> operations = s.state().operations();
+            if (operations.isEmpty()) {
+                return CompletableFuture.completedFuture(
+                        Answer.of(ExitCode.USAGE, "group \"" + group + "\" has no checkpoint on " + access.self()));
+            }
+            CompletableFuture<Answer> reply = new CompletableFuture<>();
+            String last = operations.get(operations.size() - 1);
+            part.registry().tell(new Groups.ToMember(group, new GroupMember.ShowCheckpoint(last, reply)));
+            return reply;
+        });
+    }
+}

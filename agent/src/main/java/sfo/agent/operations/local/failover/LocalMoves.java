@@ -1,0 +1,162 @@
+package sfo.agent.operations.local.failover;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import sfo.agent.operations.MoveOperations;
+import sfo.agent.operations.local.access.GroupAccess;
+import sfo.agent.rules.group.GroupViews;
+import sfo.agent.rules.group.RedundancyRules;
+import sfo.agent.rules.group.SurveyRules;
+import sfo.agent.rules.member.OperatorRequest;
+import sfo.agent.rules.readiness.ClientRules;
+import sfo.agent.rules.readiness.MoveRules;
+import sfo.agent.runtime.AgentContext;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Progress;
+import sfo.protocol.control.Requests.Operator;
+import sfo.protocol.control.Requests.Planned;
+import sfo.protocol.control.Views.SurveyView;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
+
+/** Surveys the members before a planned request, then passes it to the group's actor. */
+public final class LocalMoves implements MoveOperations {
+    private final AgentContext agent;
+    private final GroupAccess access;
+
+    public LocalMoves(AgentContext agent, GroupAccess access) {
+        this.agent = agent;
+        this.access = access;
+    }
+
+    @Override
+    public CompletionStage<Answer> move(
+            String group, String to, boolean dryRun, Operator by, Consumer<Progress> progress) {
+        return submit(new Planned(group, Planned.Kind.MOVE, to, dryRun), by, progress);
+    }
+
+    @Override
+    public CompletionStage<List<Reason>> costs(String group) {
+        return access.snapshots()
+                .thenCompose(all -> all.stream()
+                        .filter(known -> known.state()
+                                .definition()
+                                .filter(it -> it.name().equals(group))
+                                .isPresent())
+                        .findFirst()
+                        .map(this::costs)
+                        .orElseGet(() -> completedFuture(List.of())));
+    }
+
+    private CompletionStage<List<Reason>> costs(GroupViews.Known known) {
+        String active = known.state().claim().appliance();
+        List<String> asked =
+                active.equals(access.self()) || known.heard().contains(active) ? List.of(active) : List.of();
+        return access.survey(asked, false, known.state().definition())
+                .thenApply(surveys -> surveys.stream()
+                        .flatMap(survey -> ClientRules.costsOfHandover(survey.findings()).stream())
+                        .toList());
+    }
+
+    @Override
+    public CompletionStage<Answer> moveReplicas(
+            String group, String to, boolean acceptLoss, Operator by, Consumer<Progress> progress) {
+        long begun = System.nanoTime();
+        return submit(
+                        new Planned(
+                                group, acceptLoss ? Planned.Kind.REPLICA_OVERWRITE : Planned.Kind.REPLICA, to, false),
+                        by,
+                        progress)
+                .thenCompose(answer -> answer.exit() == ExitCode.DONE
+                        ? redundancy(group, to, begun).thenApply(text -> Answer.done(answer.text() + ". " + text))
+                        : completedFuture(answer));
+    }
+
+    private CompletionStage<String> redundancy(String group, String standby, long begun) {
+        return access.snapshot(group)
+                .thenCompose(known -> RedundancyRules.report(
+                                known, access.self(), standby, Duration.ofNanos(System.nanoTime() - begun))
+                        .<CompletionStage<String>>map(CompletableFuture::completedFuture)
+                        .orElseGet(() -> CompletableFuture.runAsync(
+                                        () -> {}, CompletableFuture.delayedExecutor(200, TimeUnit.MILLISECONDS))
+                                .thenCompose(later -> redundancy(group, standby, begun))));
+    }
+
+    @Override
+    public CompletionStage<Answer> adopt(String group, boolean dryRun, Operator by) {
+        return access.ifKnown(
+                group,
+                known -> submit(
+                        new Planned(
+                                group, Planned.Kind.ADOPT, known.state().claim().appliance(), dryRun),
+                        by,
+                        GroupAccess::unseen));
+    }
+
+    @Override
+    public CompletionStage<Answer> maintenance(
+            String appliance, boolean on, boolean dryRun, Operator by, Consumer<Progress> progress) {
+        return new MaintenanceRun(
+                        agent,
+                        access,
+                        request -> submit(request, by, request.dryRun() ? GroupAccess::unseen : progress),
+                        appliance)
+                .run(on, dryRun);
+    }
+
+    private CompletionStage<Answer> submit(Planned request, Operator by, Consumer<Progress> progress) {
+        OperatorRequest.Planned wish = new OperatorRequest.Planned(request, by);
+        return access.ifKnown(
+                request.group(),
+                known -> obstacles(request, known)
+                        .thenCompose(found -> found.isEmpty()
+                                ? access.wish(request.group(), false, wish, progress)
+                                : completedFuture(Answer.refused(
+                                        wish.word() + " refused for group " + request.group()
+                                                + ": pre-flight checks failed. No changes were made.",
+                                        found))));
+    }
+
+    /** What only the members' surveys can tell. The actor refuses everything else, such as a member that is down. */
+    private CompletionStage<List<Reason>> obstacles(Planned request, GroupViews.Known known) {
+        GroupDefinition group = known.state().definition().orElseThrow();
+        String active = known.state().claim().appliance();
+        String to = request.appliance();
+        // Every voter stores the maintenance list; the other requests concern only the two appliances.
+        List<String> asked = group.voters().stream()
+                .filter(voter -> voter.equals(access.self()) || known.heard().contains(voter))
+                .filter(voter -> request.kind() == Planned.Kind.MAINTENANCE_ON
+                        || voter.equals(active)
+                        || (request.kind() == Planned.Kind.MOVE && voter.equals(to)))
+                .toList();
+        boolean receives = request.kind() == Planned.Kind.MOVE
+                && !to.equals(active)
+                && asked.contains(active)
+                && asked.contains(to)
+                && group.members().contains(to)
+                && !group.maintenance().contains(to);
+        return access.survey(asked, false, Optional.of(group).filter(any -> receives))
+                .thenCombine(access.members(), (surveys, members) -> {
+                    List<Reason> reasons = new ArrayList<>(MoveRules.outdated(surveys));
+                    if (receives) {
+                        Optional<SurveyView> destination = surveys.stream()
+                                .filter(survey -> survey.appliance().equals(to))
+                                .findFirst();
+                        reasons.addAll(destination
+                                .map(survey -> SurveyRules.forUndo(group, survey))
+                                .orElseGet(() -> List.of(MoveRules.destinationSilent(to, group.name()))));
+                        MoveRules.stillJoining(to, members).ifPresent(reasons::add);
+                    }
+                    return reasons;
+                });
+    }
+}

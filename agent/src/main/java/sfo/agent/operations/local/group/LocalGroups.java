@@ -1,0 +1,150 @@
+package sfo.agent.operations.local.group;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import sfo.agent.group.GroupsPart;
+import sfo.agent.operations.GroupOperations;
+import sfo.agent.operations.local.access.GroupAccess;
+import sfo.agent.rules.definition.DefinitionRules;
+import sfo.agent.rules.definition.ProtectionRules;
+import sfo.agent.rules.member.OperatorRequest;
+import sfo.agent.rules.readiness.FenceRules;
+import sfo.agent.rules.readiness.MaintenanceRules;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.Progress;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Requests.Operator;
+import sfo.protocol.model.AutoFailover;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.KernelServer;
+import sfo.protocol.model.MacChoice;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ServerSettings;
+
+/** Validates changes to groups with all members, and passes them to the group's actor. */
+public final class LocalGroups implements GroupOperations {
+
+    private final GroupsPart part;
+    private final GroupAccess access;
+    private final MemberChanges membership;
+
+    public LocalGroups(GroupsPart part, GroupAccess access, MemberChanges membership) {
+        this.part = part;
+        this.access = access;
+        this.membership = membership;
+    }
+
+    @Override
+    public CompletionStage<Answer> createGroup(GroupDefinition group, Operator by, Consumer<Progress> progress) {
+        return access.snapshots().thenCompose(all -> {
+            List<GroupDefinition> existing = all.stream()
+                    .filter(known -> !known.state().destroyed())
+                    .flatMap(known -> known.state().definition().stream())
+                    .toList();
+            GroupDefinition marked = MaintenanceRules.inherited(group, existing);
+            List<Reason> barred = MaintenanceRules.barred(marked, marked.home());
+            return barred.isEmpty()
+                    ? create(marked, by, progress)
+                    : CompletableFuture.completedFuture(Answer.refused(
+                            "group " + group.name() + " was not created: its home is in maintenance", barred));
+        });
+    }
+
+    private CompletionStage<Answer> create(GroupDefinition group, Operator by, Consumer<Progress> progress) {
+        return access.survey(List.copyOf(group.voters())).thenCompose(surveys -> {
+            List<String> flaws = DefinitionRules.flaws(group, surveys);
+            return flaws.isEmpty()
+                    ? access.wish(group.name(), true, new OperatorRequest.Create(group, by), progress)
+                    : CompletableFuture.completedFuture(Answer.refused(
+                            "group " + group.name() + " was not created: " + String.join("; ", flaws), List.of()));
+        });
+    }
+
+    @Override
+    public CompletionStage<Answer> destroyGroup(String group, Operator by, Consumer<Progress> progress) {
+        return access.wish(group, false, new OperatorRequest.Destroy(by), progress);
+    }
+
+    @Override
+    public CompletionStage<Answer> setMac(String group, String slot, MacChoice mac, Operator by) {
+        return access.change(
+                group, d -> DefinitionRules.withMac(d, slot, mac), "the MAC address of " + slot + " is set", by);
+    }
+
+    @Override
+    public CompletionStage<Answer> changeInterface(
+            Requests.InterfaceChange change, Operator by, Consumer<Progress> progress) {
+        return new InterfaceChanges(part, access).change(change, by, progress);
+    }
+
+    @Override
+    public CompletionStage<Answer> changeTerms(Requests.TermsChange change, Operator by, Consumer<Progress> progress) {
+        String done = "the quorum settings of group " + change.group() + " were changed; see: sfo group show "
+                + change.group();
+        OperatorRequest.Change wish = new OperatorRequest.Change(d -> DefinitionRules.withTerms(d, change), done, by);
+        return access.snapshot(change.group())
+                .thenCompose(s -> {
+                    GroupDefinition before = s.state().definition().orElseThrow();
+                    GroupDefinition after = DefinitionRules.withTerms(before, change);
+                    return access.survey(List.copyOf(after.on(after.terms()).voters()))
+                            .thenApply(surveys -> DefinitionRules.flawsOfTerms(before, after, surveys));
+                })
+                .thenCompose(flaws -> flaws.isEmpty()
+                        ? access.wish(change.group(), false, wish, progress)
+                        : CompletableFuture.completedFuture(
+                                Answer.refused("no changes were made: " + String.join("; ", flaws), List.of())));
+    }
+
+    @Override
+    public CompletionStage<Answer> changeMembers(
+            Requests.MembersChange change, Operator by, Consumer<Progress> progress) {
+        return change.rebuilds()
+                ? new MemberRebuild(part, access).rebuild(change, by)
+                : membership.change(change, by, progress);
+    }
+
+    @Override
+    public CompletionStage<Answer> byKernel(String group, KernelServer server, boolean wanted, Operator by) {
+        UnaryOperator<GroupDefinition> change = d -> DefinitionRules.byKernel(d, server, wanted);
+        String done = server.word() + " is served by " + (wanted ? "the kernel" : "the group's own user-space server");
+        return access.ifPossible(group, change, now -> access.change(group, change, done, by));
+    }
+
+    @Override
+    public CompletionStage<Answer> changeServers(String group, UnaryOperator<ServerSettings> settings, Operator by) {
+        UnaryOperator<GroupDefinition> change = d -> d.withServerSettings(settings.apply(d.serverSettings()));
+        return access.ifPossible(group, change, now -> {
+            ServerSettings changed = settings.apply(now.serverSettings());
+            String done = "group " + group + " has " + (changed.relaxed() ? "relaxed" : "strict")
+                    + " durability and an NFSv4 lease of " + changed.nfsLease() + " s";
+            return access.change(group, change, done, by);
+        });
+    }
+
+    @Override
+    public CompletionStage<Answer> forgetPattern(String group, String pattern, Operator by) {
+        return access.change(
+                group, d -> DefinitionRules.withoutPattern(d, pattern), "pattern " + pattern + " was removed", by);
+    }
+
+    @Override
+    public CompletionStage<Answer> setAutoFailover(String group, boolean on, Operator by) {
+        Optional<AutoFailover> setting =
+                Optional.of(AutoFailover.on(Instant.now())).filter(it -> on);
+        UnaryOperator<GroupDefinition> change = d -> ProtectionRules.withAutoFailover(d, setting);
+        Supplier<CompletionStage<Answer>> store = () ->
+                access.change(group, change, "automatic failover of group " + group + " is " + (on ? "on" : "off"), by);
+        return on
+                ? access.ifPossible(
+                        group,
+                        change,
+                        now -> access.prerequisites.unlessFound(change.apply(now), FenceRules.AUTO_UNSAFE, store))
+                : store.get();
+    }
+}

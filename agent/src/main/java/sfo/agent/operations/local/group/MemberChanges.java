@@ -1,0 +1,106 @@
+package sfo.agent.operations.local.group;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import sfo.agent.group.Failures;
+import sfo.agent.operations.local.access.GroupAccess;
+import sfo.agent.operations.local.volume.LocalVolumes;
+import sfo.agent.rules.definition.DefinitionRules;
+import sfo.agent.rules.group.GroupViews;
+import sfo.agent.rules.member.OperatorRequest;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Progress;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Requests.Operator;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Volume;
+
+/** Adds, removes and replaces members, and moves the replicas accordingly. */
+public final class MemberChanges {
+    private final GroupAccess access;
+    private final LocalVolumes volumes;
+
+    public MemberChanges(GroupAccess access, LocalVolumes volumes) {
+        this.access = access;
+        this.volumes = volumes;
+    }
+
+    CompletionStage<Answer> change(Requests.MembersChange c, Operator by, Consumer<Progress> progress) {
+        return access.snapshot(c.group()).thenCompose(s -> {
+            Optional<Answer> refused = access.notNow(c.group(), s);
+            if (refused.isPresent()) {
+                return CompletableFuture.completedFuture(refused.get());
+            }
+            GroupDefinition before = s.state().definition().orElseThrow();
+            GroupDefinition after;
+            try {
+                after = DefinitionRules.withMembers(before, c, access.self());
+            } catch (IllegalArgumentException e) {
+                return CompletableFuture.completedFuture(Answer.of(ExitCode.USAGE, String.valueOf(e.getMessage())));
+            }
+            return access.survey(after.on(after.terms()).voters().stream().toList())
+                    .thenCompose(surveys -> {
+                        List<String> flaws = DefinitionRules.flawsOfMembers(before, after, surveys);
+                        return flaws.isEmpty()
+                                ? volumes.replicas.ifUsable(
+                                        after.name(),
+                                        c.in().stream().toList(),
+                                        after.volumes(),
+                                        c.wipe(),
+                                        () -> carriedOut(s, after, c, by, progress))
+                                : CompletableFuture.completedFuture(
+                                        Answer.refused("no changes were made: " + String.join("; ", flaws), List.of()));
+                    });
+        });
+    }
+
+    /** Mirrors end before their other side is no member any more, and begin again with whoever is one then. */
+    private CompletionStage<Answer> carriedOut(
+            GroupViews.Known s, GroupDefinition after, Requests.MembersChange c, Operator by, Consumer<Progress> news) {
+        List<Volume> moving = c.in().isPresent() ? after.volumes() : List.of();
+        boolean standbyLeaves = c.out().isPresent()
+                && c.out().equals(s.state().definition().orElseThrow().standbyOf(access.self()));
+        List<Volume> mirrored = after.mirroredVolumes().stream()
+                .filter(v -> standbyLeaves && !s.state().unmirrored().contains(v.name()))
+                .toList();
+        if (!moving.isEmpty()) {
+            news.accept(new Progress(
+                    "change", "replicas", "Create backing storage on " + c.in().orElseThrow(), "running", 0, ""));
+        }
+        return volumes.replicas
+                .create(after.name(), c.in().stream().toList(), moving)
+                .thenCompose(made -> volumes.mirrored(after.name(), mirrored, false))
+                .thenCompose(ended -> access.wish(
+                        after.name(),
+                        false,
+                        new OperatorRequest.Change(
+                                d -> DefinitionRules.withMembers(d, c, access.self()),
+                                "the members of group " + after.name() + " are " + String.join(", ", after.members()),
+                                by,
+                                c.override()),
+                        news))
+                .exceptionally(e -> Answer.of(ExitCode.ROLLED_BACK, "no changes were made: " + Failures.why(e)))
+                .thenApply(answer -> {
+                    if (answer.exit() == ExitCode.DONE) {
+                        c.out()
+                                .ifPresent(out -> volumes.retire(
+                                        out, s.state().definition().orElseThrow()));
+                    }
+                    return answer;
+                })
+                .thenCompose(answer -> volumes.mirrored(after.name(), mirrored, true)
+                        .handle((begun, e) -> e == null ? answer : unmirrored(answer, after.name(), e)));
+    }
+
+    /** Whatever became of the change. */
+    private static Answer unmirrored(Answer answer, String group, Throwable e) {
+        return Answer.of(
+                ExitCode.NEEDS_ATTENTION,
+                answer.text() + "; failed to restart the group's mirrors: " + Failures.why(e) + "; see: sfo cdp show "
+                        + group);
+    }
+}

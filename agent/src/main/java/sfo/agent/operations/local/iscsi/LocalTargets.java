@@ -1,0 +1,154 @@
+package sfo.agent.operations.local.iscsi;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import sfo.agent.group.GroupsPart;
+import sfo.agent.operations.TargetOperations;
+import sfo.agent.operations.local.access.GroupAccess;
+import sfo.agent.rules.definition.TargetRules;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Requests.Operator;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.IscsiTarget;
+import sfo.protocol.model.Lun;
+
+/** Creates the files of a target's LUNs on the mounted volumes, then changes the group's definition. */
+public final class LocalTargets implements TargetOperations {
+    private static final Duration LIMIT = Duration.ofSeconds(60);
+
+    /**
+     * What is asked for, once it makes sense.
+     *
+     * @param from the target that it changes
+     * @param secret a file with that of its CHAP user, if that is a new one
+     */
+    private record Wanted(Optional<IscsiTarget> from, IscsiTarget to, Optional<Path> secret) {
+        List<Lun> added() {
+            return to.luns().stream()
+                    .filter(l -> from.stream().noneMatch(f -> f.luns().contains(l)))
+                    .toList();
+        }
+
+        GroupDefinition in(GroupDefinition d) {
+            return from.map(was -> TargetRules.with(d, was, to)).orElseGet(() -> TargetRules.with(d, to));
+        }
+    }
+
+    private final GroupsPart part;
+    private final GroupAccess access;
+
+    public LocalTargets(GroupsPart part, GroupAccess access) {
+        this.part = part;
+        this.access = access;
+    }
+
+    @Override
+    public CompletionStage<Answer> createTarget(Requests.NewTarget n, Operator by) {
+        return access.snapshots().thenCompose(all -> {
+            List<GroupDefinition> known = all.stream()
+                    .flatMap(group -> group.state().definition().stream())
+                    .toList();
+            return served(
+                    n.group(),
+                    d -> new Wanted(
+                            Optional.empty(), TargetRules.made(d, n, LocalTargets::serial, known), secret(n.chap())),
+                    "target " + n.name() + " was created",
+                    by);
+        });
+    }
+
+    @Override
+    public CompletionStage<Answer> changeTarget(Requests.TargetChange c, Operator by) {
+        if (c.added().isEmpty() && c.chap().flatMap(chap -> chap).isEmpty()) {
+            // No file is needed, so this works while the group is not served.
+            return access.change(
+                    c.group(),
+                    d -> TargetRules.with(
+                            d, TargetRules.need(d, c.name()), TargetRules.changed(d, c, LocalTargets::serial)),
+                    "target " + c.name() + " was changed",
+                    by);
+        }
+        return served(
+                c.group(),
+                d -> new Wanted(
+                        Optional.of(TargetRules.need(d, c.name())),
+                        TargetRules.changed(d, c, LocalTargets::serial),
+                        secret(c.chap().flatMap(chap -> chap))),
+                "target " + c.name() + " was changed",
+                by);
+    }
+
+    @Override
+    public CompletionStage<Answer> destroyTarget(String group, String name, Operator by) {
+        return access.change(
+                group,
+                d -> TargetRules.without(d, name),
+                "target " + name + " was removed; its LUN files were not deleted",
+                by);
+    }
+
+    private static Optional<Path> secret(Optional<Requests.Chap> chap) {
+        return chap.map(Requests.Chap::secret).map(Path::of);
+    }
+
+    /** Sixteen hex digits that no other disk has. */
+    private static String serial() {
+        return UUID.randomUUID().toString().replace("-", "").substring(16);
+    }
+
+    private CompletionStage<Answer> served(
+            String group, Function<GroupDefinition, Wanted> wanted, String done, Operator by) {
+        return access.ifPossible(group, d -> wanted.apply(d).in(d), now -> serve(group, wanted.apply(now), done, by));
+    }
+
+    private CompletionStage<Answer> serve(String group, Wanted target, String done, Operator by) {
+        List<Lun> made = new ArrayList<>();
+        UnaryOperator<GroupDefinition> change = target::in;
+        return part.runner()
+                .blocking(() -> make(group, target, made))
+                .thenCompose(text -> access.change(group, change, done + text, by))
+                .exceptionally(e -> Answer.of(
+                        ExitCode.ROLLED_BACK,
+                        "no changes were made: " + (e.getCause() == null ? e : e.getCause()).getMessage()))
+                .thenCompose(answer -> answer.exit() == ExitCode.DONE
+                        ? CompletableFuture.completedFuture(answer)
+                        : part.runner().blocking(() -> unmake(group, made, answer)));
+    }
+
+    /** What an operator should know of it; {@code made} gets those that were not there before. */
+    private String make(String group, Wanted target, List<Lun> made) throws HostException {
+        Call call = Call.within(LIMIT);
+        List<Lun> found = new ArrayList<>();
+        for (Lun lun : target.added()) {
+            (part.host().lunFiles().make(group, lun, call) ? made : found).add(lun);
+        }
+        if (target.to().chapUser().isPresent()) {
+            part.host().lunFiles().keepSecret(group, target.to(), target.secret());
+        }
+        return found.isEmpty()
+                ? ""
+                : "; existing LUN files were reused with their data: "
+                        + found.stream().map(l -> l.volume() + "/" + l.path()).collect(Collectors.joining(", "));
+    }
+
+    private Answer unmake(String group, List<Lun> made, Answer answer) throws HostException {
+        Call call = Call.within(LIMIT);
+        for (Lun lun : made) {
+            part.host().lunFiles().remove(group, lun, call);
+        }
+        return answer;
+    }
+}

@@ -1,0 +1,134 @@
+package sfo.agent.operations.local.service;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import sfo.agent.group.Groups;
+import sfo.agent.group.GroupsPart;
+import sfo.agent.group.Services;
+import sfo.agent.operations.ApplianceOperations;
+import sfo.agent.operations.ServiceOperations;
+import sfo.agent.operations.local.access.GroupAccess;
+import sfo.agent.rules.definition.AutoRules;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Requests.Operator;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.AutoService;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
+
+/** Changes a group's auto-services, and reports their runs on the active appliance. */
+public final class LocalServices implements ServiceOperations {
+    private static final Duration LOOK = Duration.ofSeconds(3);
+    private static final Duration LIMIT = Duration.ofSeconds(20);
+
+    private final GroupsPart part;
+    private final GroupAccess access;
+    private final ApplianceOperations appliance;
+
+    public LocalServices(GroupsPart part, GroupAccess access, ApplianceOperations appliance) {
+        this.part = part;
+        this.access = access;
+        this.appliance = appliance;
+    }
+
+    @Override
+    public CompletionStage<Answer> createService(Requests.NewService n, Operator by) {
+        String group = n.group();
+        AutoService service = n.service();
+        UnaryOperator<GroupDefinition> change = d -> AutoRules.with(d, service);
+        String done =
+                "auto-service " + service.name() + " is scheduled; see: sfo auto show " + group + " " + service.name();
+        return access.ifPossible(
+                group,
+                change,
+                now -> refusal(group, service)
+                        .thenCompose(refusal -> refusal.isPresent()
+                                ? CompletableFuture.completedFuture(refusal.get())
+                                : access.change(group, change, done, by)));
+    }
+
+    /** Why the service cannot run on this appliance. */
+    private CompletionStage<Optional<Answer>> refusal(String group, AutoService service) {
+        return part.runner().blocking(() -> {
+            try {
+                part.host().serviceRuns().check(group, service, Call.within(LIMIT));
+                return Optional.empty();
+            } catch (HostException e) {
+                return Optional.of(Answer.refused(
+                        "no changes were made: " + e.getMessage() + "; then run the command again", List.of()));
+            }
+        });
+    }
+
+    @Override
+    public CompletionStage<Answer> service(Requests.ServiceVerb verb, String group, String name, Operator by) {
+        Instant now = Instant.now();
+        String what = "auto-service " + name;
+        return switch (verb) {
+            case ENABLE -> access.change(group, d -> AutoRules.enabled(d, name, true, now), what + " is enabled", by);
+            case DISABLE ->
+                access.change(group, d -> AutoRules.enabled(d, name, false, now), what + " is disabled", by);
+            case DESTROY ->
+                access.change(
+                        group,
+                        d -> AutoRules.without(d, name),
+                        what + " was removed; the snapshots and copies it created were not deleted",
+                        by);
+        };
+    }
+
+    /** Whether or not it is enabled. */
+    @Override
+    public CompletionStage<Answer> runService(String group, String name, Operator by) {
+        return access.snapshot(group).thenCompose(s -> {
+            Optional<Answer> refused = access.notNow(group, s);
+            if (refused.isPresent()) {
+                return CompletableFuture.completedFuture(refused.get());
+            }
+            try {
+                AutoRules.need(s.state().definition().orElseThrow(), name);
+            } catch (Invalid e) {
+                return CompletableFuture.completedFuture(Answer.of(ExitCode.USAGE, String.valueOf(e.getMessage())));
+            }
+            CompletableFuture<Answer> reply = new CompletableFuture<>();
+            part.registry().tell(new Groups.ToServices(new Services.RunNow(group, name, reply)));
+            return reply;
+        });
+    }
+
+    /** What this appliance runs. */
+    public static CompletionStage<Services.Shown> shown(GroupsPart part) {
+        CompletableFuture<Services.Shown> reply = new CompletableFuture<>();
+        part.registry().tell(new Groups.ToServices(new Services.Show(reply)));
+        return reply.completeOnTimeout(Services.Shown.NOTHING, LOOK.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /** Of all groups that are known here. */
+    @Override
+    public CompletionStage<List<Views.ServiceView>> listServices() {
+        return appliance.status().thenCombine(shown(part), (status, shown) -> {
+            List<Views.ServiceView> all = new ArrayList<>();
+            for (Views.GroupView group : status.groups()) {
+                String name = group.definition().name();
+                for (AutoService service : group.definition().services()) {
+                    all.add(shown.services().stream()
+                            .filter(v -> v.group().equals(name) && v.service().equals(service))
+                            .findFirst()
+                            .orElseGet(() -> AutoRules.unknown(name, service, Views.ServiceState.ELSEWHERE)));
+                }
+            }
+            return all;
+        });
+    }
+}

@@ -1,0 +1,5 @@
+/** Operations on a group's auto-services and systemd units. */
+@NullMarked
+package sfo.agent.operations.local.service;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,162 @@
+package sfo.agent.operations.local.share;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
+import sfo.agent.group.GroupsPart;
+import sfo.agent.operations.ShareOperations;
+import sfo.agent.operations.local.access.GroupAccess;
+import sfo.agent.rules.definition.DefinitionRules;
+import sfo.agent.rules.member.MemberRules;
+import sfo.agent.rules.readiness.ClientRules;
+import sfo.agent.rules.readiness.ExposureRules;
+import sfo.agent.rules.readiness.NfsHandleRules;
+import sfo.agent.rules.saga.Planner;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Requests.Operator;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Share;
+
+/** Creates and changes shares. A new share must be usable, although one that breaks later is only left offline. */
+public final class LocalShares implements ShareOperations {
+    private static final Duration JOIN = Duration.ofSeconds(60);
+
+    /** What a change does about the directories of the shares that it adds or alters. */
+    public enum Directories {
+        IGNORED,
+        REQUIRED,
+        CREATED
+    }
+
+    private final GroupsPart part;
+    private final GroupAccess access;
+
+    public LocalShares(GroupsPart part, GroupAccess access) {
+        this.part = part;
+        this.access = access;
+    }
+
+    @Override
+    public CompletionStage<Answer> createShares(Requests.NewShares asked, Operator by) {
+        Requests.NewShare first = asked.shares().get(0);
+        String done = asked.shares().size() == 1
+                ? first.protocol() + " share " + first.name() + " was created"
+                : asked.shares().size() + " shares were created";
+        return validated(
+                asked.group(),
+                d -> DefinitionRules.withShares(d, asked.shares()),
+                asked.createDirectories() ? Directories.CREATED : Directories.REQUIRED,
+                done,
+                by);
+    }
+
+    @Override
+    public CompletionStage<Answer> changeShare(Requests.ShareChange c, Operator by) {
+        return validated(
+                c.group(),
+                d -> DefinitionRules.withChanged(d, c),
+                Directories.IGNORED,
+                c.protocol() + " share " + c.name() + " was changed",
+                by);
+    }
+
+    /** Makes a change after validating the shares that it adds or alters, and warns about files that they expose. */
+    public CompletionStage<Answer> validated(
+            String group, UnaryOperator<GroupDefinition> change, Directories directories, String done, Operator by) {
+        return access.ifKnown(group, known -> {
+            Optional<String> running = known.state().openOperation();
+            if (running.isPresent()) {
+                // Answer at once: during a failover, the survey below would wait for the failed appliance.
+                return completedFuture(MemberRules.busy(group, running.get()));
+            }
+            GroupDefinition before = known.state().definition().orElseThrow();
+            GroupDefinition after = change.apply(before);
+            Set<Share> unchanged = Set.copyOf(before.shares());
+            List<Share> changed = after.shares().stream()
+                    .filter(share -> !unchanged.contains(share))
+                    .toList();
+            boolean mounted = directories != Directories.IGNORED
+                    && access.notNow(group, known).isEmpty();
+            return access.prerequisites.guard(
+                    before,
+                    after,
+                    () -> part.runner()
+                            .blocking(() -> {
+                                if (mounted && directories == Directories.CREATED) {
+                                    part.host().createShareDirectories(after, changed);
+                                }
+                                part.host().prepareShares(after, changed, mounted);
+                                return after;
+                            })
+                            .handle((valid, e) -> e == null
+                                    ? access.change(group, change, done, by)
+                                    : completedFuture(
+                                            Answer.of(ExitCode.ROLLED_BACK, "No changes were made: " + e.getMessage())))
+                            .thenCompose(answer -> answer)
+                            .thenApply(answer -> answer.exit() == ExitCode.DONE
+                                    ? answer.besides(ExposureRules.involving(after, changed))
+                                            .besides(NfsHandleRules.warnings(after.withShares(changed)))
+                                            .besides(ClientRules.durability(after.withShares(changed)))
+                                    : answer));
+        });
+    }
+
+    @Override
+    public CompletionStage<Answer> destroyShare(String group, Share.Protocol protocol, String name, Operator by) {
+        return access.change(
+                group,
+                d -> DefinitionRules.withoutShare(d, protocol, name),
+                protocol + " share " + name + " was removed; its files were not deleted",
+                by);
+    }
+
+    @Override
+    public CompletionStage<Answer> joinDomain(Requests.Join join, Operator by) {
+        String group = join.group();
+        UnaryOperator<GroupDefinition> change = d -> DefinitionRules.withDomain(d, join.domain());
+        return access.ifPossible(
+                group,
+                change,
+                now -> part.runner()
+                        .blocking(() -> {
+                            Path state = Path.of(Planner.state(
+                                    now,
+                                    volume -> access.mountPoint(group, volume).toString()));
+                            try {
+                                return access.change(
+                                        group, change, part.host().join(join, state, Call.within(JOIN)), by);
+                            } catch (HostException e) {
+                                return CompletableFuture.completedFuture(notJoined(now, e));
+                            }
+                        })
+                        .thenCompose(answer -> answer));
+    }
+
+    /** Nothing takes back what a controller has done. */
+    private static Answer notJoined(GroupDefinition before, HostException why) {
+        return before.domain().isEmpty()
+                ? Answer.of(
+                        ExitCode.ROLLED_BACK, "failed to join the domain (services are unchanged): " + why.getMessage())
+                : Answer.of(
+                        ExitCode.NEEDS_ATTENTION,
+                        "failed to rejoin the domain: " + why.getMessage()
+                                + "; if a domain controller has already changed the machine account, domain users cannot log in until the join succeeds");
+    }
+
+    @Override
+    public CompletionStage<Answer> leaveDomain(String group, Operator by) {
+        String done = "group " + group + " has left the domain; remove its machine account on a domain controller";
+        return access.change(group, DefinitionRules::withoutDomain, done, by);
+    }
+}

@@ -1,0 +1,146 @@
+package sfo.agent.operations.local.volume;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import sfo.agent.operations.local.access.GroupAccess;
+import sfo.agent.rules.definition.DefinitionRules;
+import sfo.agent.rules.definition.ManagedDrbdRules;
+import sfo.agent.rules.readiness.Prerequisites;
+import sfo.agent.runtime.AgentContext;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Requests;
+import sfo.protocol.model.Feature;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Volume;
+import sfo.protocol.model.VolumeKind;
+import sfo.protocol.peer.MirrorMessage.ReplicaCreated;
+
+/** Asks the members whether they can run a managed DRBD resource, and plans it. */
+final class DrbdPlanning {
+    static final String UNENCRYPTED = "DRBD's link is authenticated but not encrypted";
+    /** Valid for every file system. It stands in until the devices have been measured. */
+    private static final long DRAFT_BYTES = 64 << 20;
+
+    private final AgentContext agent;
+    private final GroupAccess access;
+    private final Replicas replicas;
+
+    DrbdPlanning(AgentContext agent, GroupAccess access, Replicas replicas) {
+        this.agent = agent;
+        this.access = access;
+        this.replicas = replicas;
+    }
+
+    /** Runs {@code next} with the planned volume, unless a member cannot carry it. */
+    CompletionStage<Answer> plan(
+            GroupDefinition group,
+            List<GroupDefinition> known,
+            Requests.NewVolume n,
+            Function<Volume, CompletionStage<Answer>> next) {
+        Volume draft;
+        try {
+            draft = DefinitionRules.volumes(
+                            group,
+                            known,
+                            List.of(new Requests.NewVolume(
+                                    n.group(),
+                                    n.name(),
+                                    DRAFT_BYTES,
+                                    n.fileSystem(),
+                                    n.mode(),
+                                    n.onLinkLoss(),
+                                    n.backing())))
+                    .get(0);
+        } catch (IllegalArgumentException e) {
+            return usage(e);
+        }
+        return access.survey(group.members()).thenCompose(surveys -> {
+            List<Reason> older = surveys.stream()
+                    .filter(survey -> !survey.supports(Feature.MANAGED_DRBD))
+                    .map(survey -> new Reason(
+                            Prerequisites.UPGRADE_NEEDED,
+                            Reason.Weight.BLOCKS,
+                            "the agent on " + survey.appliance() + " is an older release without --engine drbd",
+                            "upgrade the agent on " + survey.appliance()))
+                    .toList();
+            return !older.isEmpty()
+                    ? refused(older)
+                    : replicas.surveyDrbd(group, draft).thenCompose(replies -> {
+                        List<Reason> faults = replies.stream()
+                                .flatMap(reply -> fault(reply).stream())
+                                .toList();
+                        if (!faults.isEmpty()) {
+                            return refused(faults);
+                        }
+                        Volume planned;
+                        try {
+                            planned = ManagedDrbdRules.plan(
+                                    group.name(),
+                                    draft,
+                                    n.bytes(),
+                                    UUID.randomUUID().toString(),
+                                    known,
+                                    replies.stream()
+                                            .flatMap(reply -> reply.drbd().stream())
+                                            .toList());
+                        } catch (IllegalArgumentException e) {
+                            return usage(e);
+                        }
+                        return next.apply(planned);
+                    });
+        });
+    }
+
+    private Optional<Reason> fault(ReplicaCreated reply) {
+        return reply.refused()
+                .or(() -> reply.drbd()
+                        .flatMap(survey -> agent.settings().peers().stream()
+                                .filter(peer -> peer.appliance().equals(reply.from())
+                                        && !peer.mirrorAddress().equals(survey.address()))
+                                .map(peer -> "its mirror-address is " + survey.address() + ", but sfo.peers on "
+                                        + access.self() + " has " + peer.mirrorAddress())
+                                .findFirst()))
+                .map(why -> new Reason(
+                        "BACKING-UNUSABLE",
+                        Reason.Weight.BLOCKS,
+                        reply.from() + ": " + why,
+                        "fix the cause, or use the built-in mirror"));
+    }
+
+    /** A line that recommends DRBD for a volume of the built-in mirror; empty unless every member could run it. */
+    CompletionStage<String> recommendation(GroupDefinition group, Volume volume) {
+        if (!(volume.kind() instanceof VolumeKind.BuiltIn)
+                || group.members().size() > 2
+                || group.autoFailover().isPresent()
+                || !volume.backing().values().stream().allMatch(path -> path.startsWith("/dev/"))) {
+            return completedFuture("");
+        }
+        return access.survey(group.members())
+                .thenCompose(surveys -> surveys.stream()
+                                        .filter(survey -> survey.supports(Feature.MANAGED_DRBD))
+                                        .count()
+                                < group.members().size()
+                        ? completedFuture(false)
+                        : replicas.surveyDrbd(group, volume)
+                                .thenApply(replies -> replies.stream()
+                                        .allMatch(reply -> reply.drbd().isPresent())))
+                .thenApply(possible -> possible
+                        ? "\nEvery member has DRBD: --engine drbd gives faster writes, but " + UNENCRYPTED + "."
+                        : "");
+    }
+
+    private static CompletionStage<Answer> usage(IllegalArgumentException e) {
+        return completedFuture(Answer.of(ExitCode.USAGE, String.valueOf(e.getMessage())));
+    }
+
+    private static CompletionStage<Answer> refused(List<Reason> reasons) {
+        return completedFuture(Answer.refused("The DRBD resource cannot be created. No changes were made.", reasons));
+    }
+}

@@ -1,0 +1,112 @@
+package sfo.agent.operations.local.volume;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import sfo.agent.group.GroupsPart;
+import sfo.agent.group.ReplicaChecksums;
+import sfo.agent.operations.local.access.GroupAccess;
+import sfo.agent.rules.definition.ExistingDataRules;
+import sfo.ops.api.Call;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExistingData;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Volume;
+
+/** The checks before a volume is created from existing data. None of them changes anything. */
+final class ExistingDataChecks {
+    private static final Duration LIMIT = Duration.ofSeconds(30);
+
+    private final GroupsPart part;
+    private final GroupAccess access;
+    private final Replicas replicas;
+
+    ExistingDataChecks(GroupsPart part, GroupAccess access, Replicas replicas) {
+        this.part = part;
+        this.access = access;
+        this.replicas = replicas;
+    }
+
+    /** See {@code VolumeOperations.existingData}. */
+    CompletionStage<Answer> inspect(String group, String volume, String device) {
+        return access.ifKnown(group, known -> {
+            Optional<Answer> refused = access.notNow(group, known);
+            if (refused.isPresent()) {
+                return completedFuture(refused.get());
+            }
+            return part.runner()
+                    .blocking(() -> Answer.done(
+                            "",
+                            part.host()
+                                    .mirror()
+                                    .existing()
+                                    .inspect(
+                                            group,
+                                            volume,
+                                            Path.of(device),
+                                            known.state().claim(),
+                                            call())))
+                    .exceptionally(e -> refused(unusable(access.self() + ": " + e.getMessage())));
+        });
+    }
+
+    /** Runs {@code next} if the data can be kept, and nothing on the peer endangers it. */
+    CompletionStage<Answer> ifSafe(
+            String group, Volume volume, List<String> peers, boolean wipe, Supplier<CompletionStage<Answer>> next) {
+        String device = volume.backing().getOrDefault(access.self(), "");
+        return inspect(group, volume.name(), device).thenCompose(inspected -> {
+            if (!(inspected.body().orElse(null) instanceof ExistingData data)) {
+                return completedFuture(inspected);
+            }
+            CompletionStage<Optional<Reason>> objection = completedFuture(Optional.empty());
+            for (String peer : peers) {
+                objection = objection.thenCompose(
+                        found -> found.isPresent() ? completedFuture(found) : against(peer, group, volume, data, wipe));
+            }
+            return objection.thenCompose(
+                    found -> found.isPresent() ? completedFuture(refused(found.get())) : next.get());
+        });
+    }
+
+    private CompletionStage<Optional<Reason>> against(
+            String peer, String group, Volume volume, ExistingData data, boolean wipe) {
+        return access.survey(List.of(peer), true, Optional.empty()).thenCompose(surveys -> {
+            Optional<Reason> found = ExistingDataRules.against(peer, group, volume.name(), data, surveys);
+            if (found.isPresent() || !wipe) {
+                return completedFuture(found);
+            }
+            return replicas.wouldErase(group, peer, volume)
+                    .thenCompose(erases -> erases ? sameDisk(peer, group, volume) : completedFuture(Optional.empty()));
+        });
+    }
+
+    private CompletionStage<Optional<Reason>> sameDisk(String peer, String group, Volume volume) {
+        String backing = volume.backing().getOrDefault(peer, "");
+        return ReplicaChecksums.ofFirstPiece(part, access.self(), peer, group, volume)
+                .orTimeout(LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                .thenCombine(
+                        part.runner().blocking(() -> part.host().mirror().sums(group, volume, 0, 1, call())),
+                        (replica, kept) -> ExistingDataRules.sameDisk(peer, backing, kept, replica))
+                .exceptionally(e -> Optional.of(unusable(
+                        peer + ": cannot verify that " + backing + " is not the device to keep: " + e.getMessage())));
+    }
+
+    private static Reason unusable(String text) {
+        return new Reason("BACKING-UNUSABLE", Reason.Weight.BLOCKS, text, "fix the cause, then repeat the command");
+    }
+
+    private static Answer refused(Reason reason) {
+        return Answer.refused(
+                "The volume cannot be created from existing data. No changes were made.", List.of(reason));
+    }
+
+    private static Call call() {
+        return Call.within(LIMIT);
+    }
+}

@@ -1,0 +1,430 @@
+package sfo.agent.operations.local.volume;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import sfo.agent.group.Failures;
+import sfo.agent.group.GroupMember;
+import sfo.agent.group.Groups;
+import sfo.agent.group.GroupsPart;
+import sfo.agent.operations.VolumeOperations;
+import sfo.agent.operations.local.access.Discovery;
+import sfo.agent.operations.local.access.GroupAccess;
+import sfo.agent.rules.definition.DefinitionRules;
+import sfo.agent.rules.group.GroupViews;
+import sfo.agent.rules.member.MemberRules;
+import sfo.agent.rules.readiness.ReplicaRules;
+import sfo.agent.rules.readiness.UndoRules;
+import sfo.agent.runtime.AgentContext;
+import sfo.ops.api.Adapter;
+import sfo.ops.api.Call;
+import sfo.ops.api.Host;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Progress;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Requests.Operator;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Volume;
+import sfo.protocol.model.VolumeKind;
+import sfo.protocol.peer.MirrorMessage;
+import sfo.protocol.plan.Facts;
+import sfo.protocol.plan.Resource.PrimaryVolume;
+
+/** Creates and destroys volumes, and starts, stops and resynchronizes their mirrors. */
+public final class LocalVolumes implements VolumeOperations {
+    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration POLL = Duration.ofMillis(200);
+
+    private final AgentContext agent;
+    private final GroupsPart part;
+    private final GroupAccess access;
+    public final Replicas replicas;
+    private final ExistingDataChecks existing;
+    private final DrbdPlanning drbd;
+
+    /** Groups in which volumes are being created. The clean-up after one failure must not remove another command's volume. */
+    private final Set<String> creating = ConcurrentHashMap.newKeySet();
+
+    public LocalVolumes(AgentContext agent, GroupsPart part, GroupAccess access) {
+        this.agent = agent;
+        this.part = part;
+        this.access = access;
+        this.replicas = new Replicas(part, access);
+        this.existing = new ExistingDataChecks(part, access, replicas);
+        this.drbd = new DrbdPlanning(agent, access, replicas);
+    }
+
+    @Override
+    public CompletionStage<Answer> existingData(String group, String volume, String device) {
+        return existing.inspect(group, volume, device);
+    }
+
+    @Override
+    public CompletionStage<Answer> createVolumes(Requests.NewVolumes n, Operator by, Consumer<Progress> progress) {
+        if (!creating.add(n.group())) {
+            return CompletableFuture.completedFuture(MemberRules.busy(n.group(), "cdp create"));
+        }
+        return CompletableFuture.completedFuture(access)
+                .thenCompose(GroupAccess::snapshots)
+                .thenCompose(known -> access.snapshot(n.group())
+                        .thenCompose(s -> create(n, s, Discovery.definitions(known, each -> true), by, progress)))
+                .whenComplete((answer, error) -> creating.remove(n.group()));
+    }
+
+    /** Backing on every member first, then the file systems, then they are mounted and served like the rest: all or none. */
+    private CompletionStage<Answer> create(
+            Requests.NewVolumes n,
+            GroupViews.Known s,
+            List<GroupDefinition> known,
+            Operator by,
+            Consumer<Progress> progress) {
+        Optional<Answer> refused = access.notNow(n.group(), s);
+        if (refused.isPresent()) {
+            return CompletableFuture.completedFuture(refused.get());
+        }
+        GroupDefinition group = s.state().definition().orElseThrow();
+        if (n.managedDrbd() && group.members().size() > 2) {
+            return CompletableFuture.completedFuture(Answer.of(
+                    ExitCode.USAGE,
+                    "--engine drbd needs a group of two members, but group " + group.name() + " has "
+                            + group.members().size() + "; use the built-in mirror"));
+        }
+        if (n.managedDrbd()) {
+            return drbd.plan(
+                    group,
+                    known,
+                    n.volumes().get(0),
+                    volume -> checkAndCreate(n, s, List.of(volume), by, progress)
+                            .thenApply(answer -> answer.exit() != ExitCode.DONE
+                                    ? answer
+                                    : extended(
+                                            answer,
+                                            "\nDRBD resource " + volume.drbd().orElseThrow() + ": "
+                                                    + (volume.bytes() >> 20) + " MiB, TCP port " + volume.port() + ". "
+                                                    + DrbdPlanning.UNENCRYPTED + ".")));
+        }
+        List<Volume> volumes;
+        try {
+            volumes = DefinitionRules.volumes(group, known, n.volumes());
+        } catch (IllegalArgumentException e) {
+            return CompletableFuture.completedFuture(Answer.of(ExitCode.USAGE, String.valueOf(e.getMessage())));
+        }
+        return checkAndCreate(n, s, volumes, by, progress)
+                .thenCompose(answer -> answer.exit() != ExitCode.DONE || n.keepData() || volumes.size() != 1
+                        ? CompletableFuture.completedFuture(answer)
+                        : drbd.recommendation(group, volumes.get(0)).thenApply(line -> extended(answer, line)));
+    }
+
+    private static Answer extended(Answer answer, String more) {
+        return new Answer(answer.exit(), answer.text() + more, answer.reasons(), answer.body());
+    }
+
+    private CompletionStage<Answer> checkAndCreate(
+            Requests.NewVolumes n, GroupViews.Known s, List<Volume> volumes, Operator by, Consumer<Progress> progress) {
+        GroupDefinition group = s.state().definition().orElseThrow();
+        Supplier<CompletionStage<Answer>> checked = () -> replicas.ifUsable(
+                group.name(),
+                emptyOn(n, group),
+                volumes,
+                n.wipe(),
+                n.dryRun(),
+                () -> (n.dryRun()
+                                ? CompletableFuture.completedFuture(
+                                        Answer.done("Dry run: the checks passed. No changes were made."))
+                                : provision(n, s, volumes, by, progress))
+                        .thenCompose(answer -> concluded(n, group, volumes, answer)));
+        return access.prerequisites.guard(
+                group,
+                DefinitionRules.withVolumes(group, volumes, n.pattern()),
+                n.keepData()
+                        ? () -> existing.ifSafe(group.name(), volumes.get(0), emptyOn(n, group), n.wipe(), checked)
+                        : checked);
+    }
+
+    /** The members whose backings start empty. No other backing is ever wiped or discarded. */
+    private List<String> emptyOn(Requests.NewVolumes n, GroupDefinition group) {
+        return group.members().stream()
+                .filter(member -> !(n.keepData() && member.equals(access.self())))
+                .toList();
+    }
+
+    /** Warns about volumes that are lossy by design, or cleans up after a failure. */
+    private CompletionStage<Answer> concluded(
+            Requests.NewVolumes n, GroupDefinition group, List<Volume> volumes, Answer answer) {
+        if (answer.exit() == ExitCode.DONE || answer.exit() == ExitCode.NEEDS_ATTENTION) {
+            return CompletableFuture.completedFuture(answer.besides(volumes.stream()
+                    .flatMap(volume -> ReplicaRules.inherentLoss(group.name(), volume).stream())
+                    .toList()));
+        }
+        return replicas.discard(group.name(), emptyOn(n, group), volumes)
+                .thenCombine(
+                        n.keepData()
+                                ? abandon(group.name(), volumes.get(0), answer)
+                                : CompletableFuture.completedFuture(answer),
+                        (left, failed) -> left.isEmpty()
+                                ? failed
+                                : Answer.of(
+                                        failed.exit(),
+                                        failed.text() + "; empty backing storage may remain on "
+                                                + String.join("; ", left)));
+    }
+
+    private CompletionStage<Answer> abandon(String group, Volume volume, Answer failed) {
+        return part.runner()
+                .blocking(() -> {
+                    host().mirror().existing().abandon(group, volume, Call.within(LIMIT));
+                    return "";
+                })
+                .exceptionally(e -> ", but the device has not been released: " + e.getMessage())
+                .thenApply(trouble -> Answer.of(failed.exit(), failed.text() + "; the existing data was kept" + trouble)
+                        .besides(failed.reasons()));
+    }
+
+    private CompletionStage<Answer> provision(
+            Requests.NewVolumes n, GroupViews.Known s, List<Volume> volumes, Operator by, Consumer<Progress> progress) {
+        GroupDefinition group = s.state().definition().orElseThrow();
+        progress.accept(new Progress("create", "replicas", "Create backing storage on every member", "running", 0, ""));
+        return replicas.create(
+                        group.name(),
+                        group.members().stream()
+                                .filter(m -> !m.equals(access.self()))
+                                .toList(),
+                        volumes)
+                .thenCompose(done -> part.runner().blocking(() -> {
+                    List<String> notes = new ArrayList<>();
+                    for (Volume volume : volumes) {
+                        notes.addAll(prepare(group.name(), volume, s.state().claim(), n.keepData()));
+                    }
+                    return notes.stream().map(note -> note + " ").collect(Collectors.joining());
+                }))
+                .thenCompose(notes -> access.change(
+                        n.group(),
+                        d -> DefinitionRules.withVolumes(d, volumes, n.pattern()),
+                        notes + made(n, volumes),
+                        by))
+                .exceptionally(e -> Answer.of(
+                        ExitCode.ROLLED_BACK,
+                        (volumes.size() == 1
+                                        ? "volume " + volumes.get(0).name() + " was not created: "
+                                        : "no volume was created: ")
+                                + (e.getCause() == null ? e : e.getCause()).getMessage()));
+    }
+
+    private String made(Requests.NewVolumes n, List<Volume> volumes) {
+        String mounted = volumes.stream()
+                .map(volume -> "volume " + volume.name() + " of group " + n.group() + " is mounted at "
+                        + host().mountPoint(n.group(), volume.name()) + "; ")
+                .collect(Collectors.joining());
+        String remembered = n.pattern()
+                .map(pattern -> "later matches of " + pattern + " are reported by sfo check; ")
+                .orElse("");
+        String kept = n.keepData() ? "its data was kept and is being copied to the replica; " : "";
+        return mounted + kept + remembered + "see: sfo cdp show " + n.group();
+    }
+
+    /** Makes it primary only for as long as the file system is made or the pool is prepared. Returns notes for the operator. */
+    private List<String> prepare(String group, Volume volume, Claim claim, boolean keepData) throws Exception {
+        Call call = Call.within(LIMIT);
+        if (keepData) {
+            host().mirror().existing().keep(group, volume, claim, call);
+            if (!volume.hasPool()) {
+                return List.of();
+            }
+        } else {
+            host().mirror().adopt(group, volume, call);
+        }
+        Adapter<PrimaryVolume> primary = host().mirror().primary();
+        PrimaryVolume resource = new PrimaryVolume(group, volume, access.self(), claim);
+        Facts before = primary.inspect(resource, call);
+        try {
+            primary.apply(resource, call);
+            if (keepData) {
+                return host().mirror().existing().preparePool(group, volume, claim, call);
+            }
+            host().mirror().format(group, volume, call);
+            return List.of();
+        } finally {
+            primary.revert(resource, before, call);
+        }
+    }
+
+    @Override
+    public CompletionStage<Answer> volume(Requests.VolumeVerb verb, String group, String name, Operator by) {
+        return access.snapshot(group).thenCompose(s -> {
+            Optional<Answer> refused = access.notNow(group, s);
+            if (refused.isPresent()) {
+                return CompletableFuture.completedFuture(refused.get());
+            }
+            GroupDefinition definition = s.state().definition().orElseThrow();
+            Optional<Volume> volume = definition.volume(name);
+            if (volume.isEmpty()) {
+                return CompletableFuture.completedFuture(Answer.of(
+                        ExitCode.USAGE,
+                        "volume \"" + name + "\": expected one of "
+                                + definition.volumes().stream()
+                                        .map(Volume::name)
+                                        .toList()));
+            }
+            if (verb != Requests.VolumeVerb.DESTROY && !volume.get().kind().hasReplica()) {
+                return CompletableFuture.completedFuture(Answer.of(
+                        ExitCode.USAGE,
+                        "volume " + name + " has no mirror: it is on "
+                                + volume.get().shared().get() + ", which is shared by all members"));
+            }
+            if (verb == Requests.VolumeVerb.RESYNC && volume.get().kind() instanceof VolumeKind.BySnapshots pool) {
+                return CompletableFuture.completedFuture(Answer.of(
+                        ExitCode.USAGE,
+                        "volume " + name
+                                + " is replicated by snapshots, and its file system has its own checksums, so there is"
+                                + " nothing to compare. To check its disks for damage, run: "
+                                + pool.scrubCommand()));
+            }
+            List<Reason> unusable = unusable(volume.get(), s);
+            if (verb == Requests.VolumeVerb.RESYNC && !unusable.isEmpty()) {
+                return CompletableFuture.completedFuture(
+                        Answer.refused("Volume " + name + " cannot be mirrored. No changes were made.", unusable));
+            }
+            return switch (verb) {
+                case DESTROY -> destroy(definition, volume.get(), by);
+                case DISABLE -> mirrored(group, volume.get(), false);
+                case ENABLE -> mirrored(group, volume.get(), true);
+                case RESYNC -> resync(group, volume.get());
+            };
+        });
+    }
+
+    private static List<Reason> unusable(Volume volume, GroupViews.Known known) {
+        Map<String, List<MirrorState>> reported = new HashMap<>(known.replicas());
+        reported.keySet().retainAll(known.state().definition().orElseThrow().replicaHolders());
+        return ReplicaRules.unusable(List.of(volume), reported);
+    }
+
+    /** It is mirrored in the end, whatever becomes of that. */
+    private CompletionStage<Answer> resync(String group, Volume volume) {
+        return mirrored(group, volume, false)
+                .thenCompose(ended -> ended.exit() != ExitCode.DONE
+                        ? CompletableFuture.completedFuture(ended)
+                        : part.runner().blocking(() -> {
+                            host().mirror().distrust(group, volume, Call.within(LIMIT));
+                            return ended;
+                        }))
+                .exceptionally(e -> Answer.of(ExitCode.ROLLED_BACK, "the resync was not started: " + Failures.why(e)))
+                .thenCompose(answer -> mirrored(group, volume, true)
+                        .thenApply(begun -> answer.exit() == ExitCode.DONE ? begun : answer));
+    }
+
+    private CompletionStage<Answer> mirrored(String group, Volume volume, boolean wanted) {
+        return wants(group, volume, wanted).thenCompose(error -> {
+            if (!error.isEmpty()) {
+                return CompletableFuture.completedFuture(Answer.of(ExitCode.ROLLED_BACK, error));
+            }
+            return wanted
+                    ? awaitStart(group, volume, Call.within(UndoRules.MIRROR_BEGINS))
+                    : CompletableFuture.completedFuture(Answer.done(
+                            "volume " + volume.name() + " is no longer mirrored; see: sfo cdp show " + group));
+        });
+    }
+
+    /** Reports success only once data flows to the replica. */
+    private CompletionStage<Answer> awaitStart(String group, Volume volume, Call patience) {
+        return access.snapshot(group)
+                .thenCompose(known -> part.runner()
+                        .blocking(() -> host().mirror().state(group, volume, Call.within(LIMIT)))
+                        .thenCompose(state -> {
+                            if (state.sync() == Sync.REPLICATING || state.sync() == Sync.SYNCING) {
+                                return CompletableFuture.completedFuture(Answer.done("volume " + volume.name()
+                                        + (state.sync() == Sync.SYNCING ? " is being resynchronized" : " is mirrored")
+                                        + "; see: sfo cdp show " + group));
+                            }
+                            List<Reason> reasons = new ArrayList<>(unusable(volume, known));
+                            if (reasons.isEmpty() && !patience.left().isZero()) {
+                                return CompletableFuture.runAsync(
+                                                () -> {},
+                                                CompletableFuture.delayedExecutor(
+                                                        POLL.toMillis(), TimeUnit.MILLISECONDS))
+                                        .thenCompose(later -> awaitStart(group, volume, patience));
+                            }
+                            reasons.addAll(UndoRules.idleMirrors(known.mirrors(), List.of(), Set.of()));
+                            return CompletableFuture.completedFuture(Answer.of(
+                                            ExitCode.NEEDS_ATTENTION,
+                                            "Mirroring of volume " + volume.name() + " is enabled but has not started.")
+                                    .besides(reasons));
+                        }));
+    }
+
+    /** Whether those are to be mirrored; fails with the reason of one for which that can't be. */
+    public CompletionStage<Void> mirrored(String group, List<Volume> those, boolean wanted) {
+        return CompletableFuture.allOf(those.stream()
+                .map(volume -> wants(group, volume, wanted).thenAccept(error -> {
+                    if (!error.isEmpty()) {
+                        throw new IllegalStateException("volume " + volume.name() + ": " + error);
+                    }
+                }))
+                .toArray(CompletableFuture[]::new));
+    }
+
+    private CompletableFuture<String> wants(String group, Volume volume, boolean wanted) {
+        CompletableFuture<String> reply = new CompletableFuture<>();
+        part.registry().tell(new Groups.ToMember(group, new GroupMember.MirrorWanted(volume, wanted, reply)));
+        return reply;
+    }
+
+    private CompletionStage<Answer> destroy(GroupDefinition group, Volume volume, Operator by) {
+        return access.change(
+                        group.name(),
+                        d -> DefinitionRules.withoutVolume(d, volume.name()),
+                        "volume " + volume.name() + " of group " + group.name() + " was destroyed",
+                        by)
+                .thenCompose(answer -> answer.exit() != ExitCode.DONE
+                        ? CompletableFuture.completedFuture(answer)
+                        : part.runner().blocking(() -> {
+                            host().mirror().destroy(group.name(), volume, Call.within(LIMIT));
+                            group.members().stream()
+                                    .filter(m -> !m.equals(access.self()))
+                                    .forEach(m -> agent.peers()
+                                            .tell(
+                                                    m,
+                                                    Groups.NAME,
+                                                    new MirrorMessage.DestroyReplica(
+                                                            access.self(), group.name(), volume)));
+                            return answer;
+                        }));
+    }
+
+    /** A replaced member must stop its managed DRBD resources, which would keep connecting to the primary. */
+    public void retire(String member, GroupDefinition before) {
+        before.volumes().stream()
+                .filter(volume -> volume.managedDrbd().isPresent())
+                .forEach(volume -> agent.peers()
+                        .tell(
+                                member,
+                                Groups.NAME,
+                                new MirrorMessage.DestroyReplica(access.self(), before.name(), volume)));
+    }
+
+    private Host host() {
+        return part.host();
+    }
+
+    @Override
+    public Path mountPoint(String group, String volume) {
+        return access.mountPoint(group, volume);
+    }
+}

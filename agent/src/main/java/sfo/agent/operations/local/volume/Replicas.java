@@ -1,0 +1,198 @@
+package sfo.agent.operations.local.volume;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import sfo.agent.group.Groups;
+import sfo.agent.group.GroupsPart;
+import sfo.agent.group.ReplicaRequests;
+import sfo.agent.operations.local.access.GroupAccess;
+import sfo.agent.rules.readiness.Prerequisites;
+import sfo.agent.rules.readiness.ReplicaRules;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.Feature;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.ManagedDrbd;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.Volume;
+import sfo.protocol.peer.MirrorMessage;
+import sfo.protocol.peer.MirrorMessage.PrepareReplica.Action;
+import sfo.protocol.peer.MirrorMessage.ReplicaCreated;
+
+/** Checks, creates and discards the backings of volumes, on this appliance and on peers. */
+public final class Replicas {
+    private static final Duration PEER = Duration.ofSeconds(10);
+
+    private final GroupsPart part;
+    private final GroupAccess access;
+
+    public Replicas(GroupsPart part, GroupAccess access) {
+        this.part = part;
+        this.access = access;
+    }
+
+    /** Runs {@code next} if every member's backing may be used. No disk is wiped before all have been checked. */
+    public CompletionStage<Answer> ifUsable(
+            String group,
+            List<String> members,
+            List<Volume> volumes,
+            boolean wipe,
+            Supplier<CompletionStage<Answer>> next) {
+        return ifUsable(group, members, volumes, wipe, false, next);
+    }
+
+    /** @param dryRun whether to run {@code next} without wiping */
+    CompletionStage<Answer> ifUsable(
+            String group,
+            List<String> members,
+            List<Volume> volumes,
+            boolean wipe,
+            boolean dryRun,
+            Supplier<CompletionStage<Answer>> next) {
+        return access.survey(members).thenCompose(surveys -> {
+            List<String> older = older(surveys);
+            List<Reason> upgrades = older.stream()
+                    .filter(member -> volumes.stream().anyMatch(volume -> ReplicaRules.needsSafeguards(volume, member)))
+                    .map(member -> new Reason(
+                            Prerequisites.UPGRADE_NEEDED,
+                            Weight.BLOCKS,
+                            "the agent on " + member
+                                    + " is an older release, which neither checks a disk for data nor guards an asynchronous mirror",
+                            "upgrade the agent on " + member))
+                    .toList();
+            if (!upgrades.isEmpty()) {
+                return completedFuture(refused(upgrades));
+            }
+            List<String> asked =
+                    members.stream().filter(member -> !older.contains(member)).toList();
+            return prepare(group, asked, volumes, wipe ? Action.CHECK_FOR_WIPE : Action.CHECK)
+                    .thenCompose(faults -> {
+                        if (!faults.isEmpty()) {
+                            return completedFuture(refused(faults.stream()
+                                    .map(fault -> new Reason(
+                                            "BACKING-UNUSABLE",
+                                            Weight.BLOCKS,
+                                            fault,
+                                            "fix the cause, or choose another disk with --backing"))
+                                    .toList()));
+                        }
+                        return prepare(group, wipe && !dryRun ? asked : List.of(), volumes, Action.WIPE)
+                                .thenCompose(failed -> failed.isEmpty()
+                                        ? next.get()
+                                        : completedFuture(Answer.of(
+                                                ExitCode.NEEDS_ATTENTION,
+                                                "Failed to wipe some disks: " + String.join("; ", failed))));
+                    });
+        });
+    }
+
+    /** Whether the member's backing may hold data. A check that fails for another reason also counts. */
+    CompletionStage<Boolean> wouldErase(String group, String member, Volume volume) {
+        return prepare(group, List.of(member), List.of(volume), Action.CHECK).thenApply(faults -> !faults.isEmpty());
+    }
+
+    private static List<String> older(List<Views.SurveyView> surveys) {
+        return surveys.stream()
+                .filter(survey -> !survey.supports(Feature.BACKING_CHECKS))
+                .map(Views.SurveyView::appliance)
+                .toList();
+    }
+
+    private static Answer refused(List<Reason> reasons) {
+        return Answer.refused("The backing storage cannot be used. No changes were made.", reasons);
+    }
+
+    /** Fails with the reasons of all members that refuse. */
+    public CompletionStage<Void> create(String group, List<String> members, List<Volume> volumes) {
+        return part.runner()
+                .blocking(() -> {
+                    Map<String, ManagedDrbd.Secret> secrets = new HashMap<>();
+                    for (Volume volume : volumes) {
+                        if (volume.managedDrbd().isPresent()) {
+                            secrets.put(
+                                    volume.name(),
+                                    part.host().mirror().drbdProvider().secret(group, volume));
+                        }
+                    }
+                    return secrets;
+                })
+                .thenCompose(secrets -> askAll(
+                        members,
+                        volumes,
+                        volume -> new MirrorMessage.CreateReplica(
+                                access.self(), group, volume, Optional.ofNullable(secrets.get(volume.name())))))
+                .thenAccept(faults -> {
+                    if (!faults.isEmpty()) {
+                        throw new IllegalStateException(String.join("; ", faults));
+                    }
+                });
+    }
+
+    /** Removes what a failed creation left behind, and lists what could not be removed. */
+    CompletionStage<List<String>> discard(String group, List<String> members, List<Volume> volumes) {
+        return prepare(group, members, volumes, Action.DISCARD);
+    }
+
+    /** Returns the errors of the members that refuse. */
+    CompletionStage<List<String>> prepare(String group, List<String> members, List<Volume> volumes, Action action) {
+        return askAll(
+                members, volumes, volume -> new MirrorMessage.PrepareReplica(access.self(), group, volume, action));
+    }
+
+    private CompletionStage<List<String>> askAll(
+            List<String> members, List<Volume> volumes, Function<Volume, MirrorMessage> request) {
+        List<CompletableFuture<Optional<String>>> all = members.stream()
+                .flatMap(member -> volumes.stream()
+                        .map(volume -> ask(member, volume, request.apply(volume))
+                                .thenApply(reply -> reply.refused().map(why -> member + ": " + why))))
+                .toList();
+        return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
+                .thenApply(done ->
+                        all.stream().flatMap(reply -> reply.join().stream()).toList());
+    }
+
+    /** Each member's reply to a DRBD survey of the volume's backing. */
+    CompletionStage<List<ReplicaCreated>> surveyDrbd(GroupDefinition group, Volume volume) {
+        MirrorMessage request =
+                new MirrorMessage.PrepareReplica(access.self(), group.name(), volume, Action.SURVEY_DRBD);
+        List<CompletableFuture<ReplicaCreated>> all = group.members().stream()
+                .map(member -> ask(member, volume, request))
+                .toList();
+        return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
+                .thenApply(done -> all.stream().map(CompletableFuture::join).toList());
+    }
+
+    private CompletableFuture<ReplicaCreated> ask(String member, Volume volume, MirrorMessage request) {
+        Function<String, ReplicaCreated> refusal =
+                why -> new ReplicaCreated(member, request.group(), volume.name(), Optional.of(why));
+        if (member.equals(access.self())) {
+            return part.runner()
+                    .blocking(() -> new ReplicaCreated(
+                            member,
+                            request.group(),
+                            volume.name(),
+                            Optional.empty(),
+                            ReplicaRequests.carryOut(part.host().mirror(), member, request)))
+                    .exceptionally(e -> refusal.apply(String.valueOf(e.getMessage())))
+                    .toCompletableFuture();
+        }
+        CompletableFuture<ReplicaCreated> reply = new CompletableFuture<>();
+        part.registry().tell(new Groups.AskReplica(member, volume, request, reply));
+        return reply.completeOnTimeout(
+                refusal.apply("the agent did not respond within " + PEER.toSeconds() + " s"),
+                PEER.toMillis(),
+                TimeUnit.MILLISECONDS);
+    }
+}
