@@ -42,7 +42,8 @@ class ArchitectureTest {
             .resideInAPackage("sfo.agent.boot");
 
     @ArchTest
-    static final ArchRule volumeBackEndsAreIndependent = slices().matching("sfo.ops.volume.(qemu|drbd|snapshot|shared)")
+    static final ArchRule volumeBackEndsAreIndependent = slices().matching(
+                    "sfo.ops.volume.(qemu|drbd|snapshot|shared)..")
             .should()
             .notDependOnEachOther();
 

@@ -14,6 +14,9 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
+import sfo.ops.volume.qemu.daemon.DaemonKeys;
+import sfo.ops.volume.qemu.daemon.Qmp;
+import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Target;
 

@@ -17,6 +17,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.nbd.NbdDevices;
+import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Volume;
 

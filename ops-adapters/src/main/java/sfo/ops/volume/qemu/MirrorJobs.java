@@ -8,6 +8,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.volume.qemu.daemon.Qmp;
+import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.protocol.model.ResyncProgress;
 import sfo.protocol.model.Volume;
 

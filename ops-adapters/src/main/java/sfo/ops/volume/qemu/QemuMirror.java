@@ -23,6 +23,7 @@ import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.StorageNetwork;
 import sfo.ops.volume.fs.FileSystems;
 import sfo.ops.volume.fs.Zfs;
+import sfo.ops.volume.qemu.daemon.FuseExport;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;

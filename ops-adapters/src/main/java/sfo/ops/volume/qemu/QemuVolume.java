@@ -20,6 +20,8 @@ import sfo.ops.exec.Native;
 import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.StorageNetwork;
 import sfo.ops.volume.fs.Mounts;
+import sfo.ops.volume.qemu.daemon.DaemonKeys;
+import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.MirrorState.Role;

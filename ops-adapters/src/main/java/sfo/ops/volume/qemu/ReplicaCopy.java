@@ -10,6 +10,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.fs.Mounts;
+import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.MirrorState.Role;

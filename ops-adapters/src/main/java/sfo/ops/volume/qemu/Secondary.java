@@ -11,6 +11,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Native;
 import sfo.ops.volume.SplitBrainCopy;
+import sfo.ops.volume.qemu.daemon.DaemonKeys;
 import sfo.ops.volume.state.Claims;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordStamps;

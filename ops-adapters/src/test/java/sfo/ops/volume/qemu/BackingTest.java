@@ -16,6 +16,8 @@ import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.nbd.KernelSocket;
 import sfo.ops.volume.nbd.NbdDevices;
+import sfo.ops.volume.qemu.daemon.DaemonKeys;
+import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.protocol.model.Volume;
 import sfo.testing.HostTest;
 

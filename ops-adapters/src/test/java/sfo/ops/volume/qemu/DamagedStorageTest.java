@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.fs.FileSystemCheck;
+import sfo.ops.volume.qemu.daemon.FuseExport;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource;

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import sfo.ops.volume.Appender;
 import sfo.ops.volume.SideBySide;
+import sfo.ops.volume.qemu.daemon.DaemonKeys;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;

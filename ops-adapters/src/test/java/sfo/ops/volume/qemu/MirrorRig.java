@@ -40,6 +40,7 @@ import sfo.ops.volume.fs.FileSystemMount;
 import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.fs.PoolImport;
 import sfo.ops.volume.fs.Zfs;
+import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.Claim;

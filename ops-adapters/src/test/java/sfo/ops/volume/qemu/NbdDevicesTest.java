@@ -23,6 +23,8 @@ import sfo.ops.exec.Exec;
 import sfo.ops.volume.nbd.GenericNetlink;
 import sfo.ops.volume.nbd.KernelSocket;
 import sfo.ops.volume.nbd.NbdDevices;
+import sfo.ops.volume.qemu.daemon.DaemonKeys;
+import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.testing.HostTest;
 
 /** On what kernel 6.1 shows of its NBD devices; {@code vm-testbed mirror} has real ones. */

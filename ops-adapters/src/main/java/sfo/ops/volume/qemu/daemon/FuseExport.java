@@ -1,4 +1,4 @@
-package sfo.ops.volume.qemu;
+package sfo.ops.volume.qemu.daemon;
 
 import java.time.Duration;
 import java.util.Optional;
@@ -8,18 +8,18 @@ import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 
 /** Finds out whether the installed QEMU has the FUSE export, which some distributions leave out. */
-final class FuseExport {
+public final class FuseExport {
     private final Exec exec;
 
     /** The modification time of the program that was last found to have it. */
     private volatile long confirmed = -1;
 
-    FuseExport(Exec exec) {
+    public FuseExport(Exec exec) {
         this.exec = exec;
     }
 
     /** Empty also if QEMU is not installed, which is reported separately. */
-    Optional<Lack> lack() {
+    public Optional<Lack> lack() {
         long modified = Exec.find(StorageDaemon.TOOL)
                 .map(tool -> tool.toFile().lastModified())
                 .orElse(confirmed);

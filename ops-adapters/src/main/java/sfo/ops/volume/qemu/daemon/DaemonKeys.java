@@ -1,4 +1,4 @@
-package sfo.ops.volume.qemu;
+package sfo.ops.volume.qemu.daemon;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.ByteArrayOutputStream;
@@ -23,9 +23,9 @@ import sfo.ops.api.HostException;
  *
  * @param folder the directory in which a daemon finds the keys, as links with the names that QEMU expects
  */
-record DaemonKeys(Settings.Tls files, Path folder) {
-    static final String SERVER = "server";
-    static final String CLIENT = "client";
+public record DaemonKeys(Settings.Tls files, Path folder) {
+    public static final String SERVER = "server";
+    public static final String CLIENT = "client";
 
     private static final String OBJECT = "keys";
     /**
@@ -46,7 +46,7 @@ record DaemonKeys(Settings.Tls files, Path folder) {
             """;
 
     /** What is set up with the keys: a server or a connection. */
-    interface Use {
+    public interface Use {
         /** @param keys the name by which the daemon's commands refer to them */
         void with(String keys) throws HostException;
     }
@@ -55,26 +55,26 @@ record DaemonKeys(Settings.Tls files, Path folder) {
      * Has the daemon read the keys and use them, and then records which certificates it holds. QEMU cannot reload the
      * keys of an existing server or connection.
      */
-    void use(StorageDaemon daemon, String endpoint, Call call, Use use) throws HostException {
+    public void use(StorageDaemon daemon, String endpoint, Call call, Use use) throws HostException {
         byte[] certificates = current();
         use.with(readBy(daemon, endpoint, call));
         recordHeld(endpoint, certificates);
     }
 
     /** Whether the daemon's server or connection has the certificates that are in the files now. */
-    boolean holdsCurrent(String endpoint) throws HostException {
+    public boolean holdsCurrent(String endpoint) throws HostException {
         return Files.exists(held(endpoint)) && Arrays.equals(read(held(endpoint)), current());
     }
 
     /** For a daemon that an earlier release set up, which kept no record. */
-    void assumeHeld(String endpoint) throws HostException {
+    public void assumeHeld(String endpoint) throws HostException {
         if (!Files.exists(held(endpoint))) {
             recordHeld(endpoint, current());
         }
     }
 
     /** When the first of the daemon's certificates expires. */
-    Instant heldExpiry(String endpoint) throws HostException {
+    public Instant heldExpiry(String endpoint) throws HostException {
         try (InputStream in = Files.newInputStream(held(endpoint))) {
             return CertificateFactory.getInstance("X.509").generateCertificates(in).stream()
                     .map(certificate ->

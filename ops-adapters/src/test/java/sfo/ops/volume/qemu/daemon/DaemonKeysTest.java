@@ -1,4 +1,4 @@
-package sfo.ops.volume.qemu;
+package sfo.ops.volume.qemu.daemon;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package sfo.ops.volume.qemu;
+package sfo.ops.volume.qemu.daemon;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
@@ -30,8 +30,8 @@ import sfo.ops.exec.Native;
  * its pid file or else by scanning all processes, and is identified by the pid file's path on its command line. Any
  * thread may query it; only one at a time starts or stops it.
  */
-final class StorageDaemon {
-    static final String TOOL = "qemu-storage-daemon";
+public final class StorageDaemon {
+    public static final String TOOL = "qemu-storage-daemon";
     private static final Logger LOG = LoggerFactory.getLogger(StorageDaemon.class);
     private static final Duration POLL = Duration.ofMillis(2);
     /** A start that failed is looked for only after this: a healthy one has answered by then. */
@@ -62,19 +62,19 @@ final class StorageDaemon {
     private volatile @Nullable Qmp connection;
 
     /** @param folder where its socket, pid file and log lie: {@code name.qmp}, {@code name.pid}, {@code name.log} */
-    StorageDaemon(Exec exec, Path folder, String name, Consumer<JsonNode> events) {
+    public StorageDaemon(Exec exec, Path folder, String name, Consumer<JsonNode> events) {
         this.exec = exec;
         this.folder = folder;
         this.name = name;
         this.events = events;
     }
 
-    boolean running() {
+    public boolean running() {
         return pid().isPresent();
     }
 
     /** Its process, if it runs. */
-    OptionalLong pid() {
+    public OptionalLong pid() {
         try {
             long pid = Long.parseLong(Files.readString(pidFile()).strip());
             if (isOurs(pid)) {
@@ -87,7 +87,7 @@ final class StorageDaemon {
     }
 
     /** Starts it with these arguments and waits until its monitor answers; nothing if it runs. */
-    void start(List<String> arguments, Call call) throws HostException {
+    public void start(List<String> arguments, Call call) throws HostException {
         while (!running()) {
             launch(arguments, call);
             try {
@@ -154,7 +154,7 @@ final class StorageDaemon {
     }
 
     /** The connection to its monitor, made anew if it is gone; by one thread, since a second client is never greeted. */
-    Qmp monitor(Call call) throws HostException {
+    public Qmp monitor(Call call) throws HostException {
         String waiting = "waiting for the monitor of the " + name + " daemon in " + folder;
         try {
             while (!connecting.tryLock() && !connecting.tryLock(call.left().toNanos(), TimeUnit.NANOSECONDS)) {
@@ -200,17 +200,17 @@ final class StorageDaemon {
     }
 
     /** Whether it can tell what happens. */
-    boolean isMonitored() {
+    public boolean isMonitored() {
         Qmp current = connection;
         return current != null && current.isOpen();
     }
 
-    JsonNode execute(Call call, String command, Map<String, ?> arguments) throws HostException {
+    public JsonNode execute(Call call, String command, Map<String, ?> arguments) throws HostException {
         return monitor(call).execute(call, command, arguments);
     }
 
     /** Ends it in order (everything written is flushed), by force if that takes too long, and waits until it is gone. */
-    void end(Call call) throws HostException {
+    public void end(Call call) throws HostException {
         disconnect();
         for (ProcessHandle process : all()) {
             process.destroy();
@@ -235,20 +235,20 @@ final class StorageDaemon {
     }
 
     /** Ends it at once, whatever it does, and waits until it is gone; what it wrote to its files is there. */
-    void kill(Call call) throws HostException {
+    public void kill(Call call) throws HostException {
         all().forEach(ProcessHandle::destroyForcibly);
         end(call);
     }
 
     /** Lets go of the monitor; the daemon goes on. */
-    void disconnect() {
+    public void disconnect() {
         if (connection != null) {
             connection.close();
             connection = null;
         }
     }
 
-    String lastWords() {
+    public String lastWords() {
         try {
             String text = new String(Files.readAllBytes(log()), StandardCharsets.UTF_8).strip();
             return text.isEmpty() ? "no output" : text.substring(Math.max(0, text.length() - 500));
@@ -258,7 +258,7 @@ final class StorageDaemon {
     }
 
     /** For a key=value argument of QEMU, in which a comma separates. */
-    static String escaped(Path path) {
+    public static String escaped(Path path) {
         return path.toString().replace(",", ",,");
     }
 

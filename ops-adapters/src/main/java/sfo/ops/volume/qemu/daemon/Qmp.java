@@ -1,4 +1,4 @@
-package sfo.ops.volume.qemu;
+package sfo.ops.volume.qemu.daemon;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
@@ -27,9 +27,9 @@ import sfo.protocol.json.Json;
  * The single connection to a QEMU daemon's monitor, which serves one client at a time and makes others wait. Several
  * threads may send commands concurrently. Events are passed to the listener on the connection's own thread.
  */
-final class Qmp implements AutoCloseable {
+public final class Qmp implements AutoCloseable {
     /** A command that the daemon refused: its own words. */
-    static final class Refused extends HostException {
+    public static final class Refused extends HostException {
         private static final long serialVersionUID = 1L;
 
         Refused(String message) {
