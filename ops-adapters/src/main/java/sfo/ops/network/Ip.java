@@ -15,10 +15,10 @@ import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Mac;
 
 /** The {@code ip} command, one process for any number of questions or acts. */
-final class Ip {
+public final class Ip {
     private final Exec exec;
 
-    Ip(Exec exec) {
+    public Ip(Exec exec) {
         this.exec = exec;
     }
 
@@ -31,7 +31,7 @@ final class Ip {
      * @param parentName name of the device below, if in the same namespace
      * @param masterKind the kind of its master, such as {@code bridge}
      */
-    record Link(
+    public record Link(
             int index,
             String name,
             String mac,
@@ -60,7 +60,7 @@ final class Ip {
         }
 
         /** Its own address to ask from: of the target's network, or of the link, else the unspecified one. */
-        InetAddress senderFor(InetAddress target) {
+        public InetAddress senderFor(InetAddress target) {
             boolean v6 = target.getAddress().length == 16;
             return addresses.stream()
                     .filter(a -> a.isV6() == v6)
@@ -73,11 +73,11 @@ final class Ip {
     }
 
     /** All devices of a namespace with their addresses. */
-    List<Link> links(Namespace where, Call call) throws HostException {
+    public List<Link> links(Namespace where, Call call) throws HostException {
         return links(ask(where, List.of("addr show"), call).get(0));
     }
 
-    Optional<Link> link(Namespace where, String device, Call call) throws HostException {
+    public Optional<Link> link(Namespace where, String device, Call call) throws HostException {
         return links(where, call).stream().filter(l -> l.name().equals(device)).findFirst();
     }
 

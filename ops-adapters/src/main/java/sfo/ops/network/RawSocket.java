@@ -16,7 +16,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 
 /** A packet or raw IP socket in a network namespace. One thread at a time sends or receives. */
-final class RawSocket implements AutoCloseable {
+public final class RawSocket implements AutoCloseable {
     static final int ETH_P_ALL = 0x0003;
     static final int ETH_P_IP = 0x0800;
     static final int ETH_P_ARP = 0x0806;
@@ -127,7 +127,7 @@ final class RawSocket implements AutoCloseable {
     }
 
     /** Receives a message whenever an nftables object is added or removed (NETLINK_NETFILTER, NFNLGRP_NFTABLES). */
-    static RawSocket rulesetEvents(Namespace where, Call call) throws HostException {
+    public static RawSocket rulesetEvents(Namespace where, Call call) throws HostException {
         return netlink(where, 12, 1 << 6, "nftables events", call);
     }
 
@@ -210,7 +210,7 @@ final class RawSocket implements AutoCloseable {
     }
 
     /** What has come in, if anything; does not wait. */
-    Optional<byte[]> receive() throws HostException {
+    public Optional<byte[]> receive() throws HostException {
         try {
             int length = Libc.recv(fd, buffer, new NativeLong(buffer.length), Libc.MSG_DONTWAIT)
                     .intValue();
@@ -224,7 +224,7 @@ final class RawSocket implements AutoCloseable {
     }
 
     /** Waits until one of them has something, or the time is over. */
-    static void await(List<RawSocket> sockets, long millis) throws HostException {
+    public static void await(List<RawSocket> sockets, long millis) throws HostException {
         ByteBuffer fds = ByteBuffer.allocate(8 * sockets.size()).order(ByteOrder.nativeOrder());
         for (RawSocket socket : sockets) {
             fds.putInt(socket.fd).putShort(Libc.POLLIN).putShort((short) 0);

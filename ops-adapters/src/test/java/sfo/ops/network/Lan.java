@@ -28,19 +28,19 @@ import sfo.protocol.plan.Resource;
  * an appliance has its
  * namespace's name: in one kernel two group hosts of one name would collide.
  */
-final class Lan implements AutoCloseable {
+public final class Lan implements AutoCloseable {
     private static final String RUN = "nw";
-    static final String A = name("a");
+    public static final String A = name("a");
     static final String B = name("b");
     static final Namespace SWITCH = Namespace.named(name("sw"));
     static final Namespace CLIENT = Namespace.named(name("c"));
-    static final String V4 = "10.77.0.100";
-    static final String V6 = "fd77::100";
+    public static final String V4 = "10.77.0.100";
+    public static final String V6 = "fd77::100";
     static final String MAC = "02:77:00:00:01:00";
     static final Cidr GATEWAY = Cidr.parse("10.77.0.1/24");
     static final Cidr GATEWAY6 = Cidr.parse("fd77::1/64");
 
-    final Exec exec = new Exec();
+    public final Exec exec = new Exec();
     final Ip ip = new Ip(exec);
     final Map<String, Network> networks =
             Map.of("a", new Network(exec, Namespace.named(A)), "b", new Network(exec, Namespace.named(B)));
@@ -49,7 +49,7 @@ final class Lan implements AutoCloseable {
     private final List<Capture> captures = new ArrayList<>();
     private Network another = new Network(exec, Namespace.named(A));
 
-    Lan() throws HostException {
+    public Lan() throws HostException {
         for (sfo.ops.api.Lack lack : new Needs(exec).lacks()) {
             assumeTrue(false, "skipped: " + lack.what() + " (" + lack.mend() + ")");
         }
@@ -92,7 +92,11 @@ final class Lan implements AutoCloseable {
         ip.act(host, lines, call());
     }
 
-    Network network(String appliance) {
+    public void act(Namespace where, List<String> lines, Call call) throws HostException {
+        ip.act(where, lines, call);
+    }
+
+    public Network network(String appliance) {
         return java.util.Objects.requireNonNull(networks.get(appliance));
     }
 
@@ -144,11 +148,11 @@ final class Lan implements AutoCloseable {
         return new MacChoice(MacChoice.Kind.GIVEN, Optional.of(new Mac(mac)));
     }
 
-    static Call call() {
+    public static Call call() {
         return Call.within(Duration.ofSeconds(20));
     }
 
-    static InetAddress address(String text) {
+    public static InetAddress address(String text) {
         return Cidr.literal("address", text);
     }
 

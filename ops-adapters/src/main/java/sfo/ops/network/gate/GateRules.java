@@ -1,4 +1,4 @@
-package sfo.ops.network;
+package sfo.ops.network.gate;
 
 import java.net.Inet6Address;
 import java.net.InetAddress;

@@ -1,4 +1,4 @@
-package sfo.ops.network;
+package sfo.ops.network.gate;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -9,6 +9,9 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.LifeProbe;
 import sfo.ops.exec.Exec;
+import sfo.ops.network.Ip;
+import sfo.ops.network.Namespace;
+import sfo.ops.network.PathMtu;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;

@@ -1,4 +1,4 @@
-package sfo.ops.network;
+package sfo.ops.network.gate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -21,6 +21,8 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 import sfo.ops.api.HostException;
 import sfo.ops.api.LifeProbe;
 import sfo.ops.exec.Exec;
+import sfo.ops.network.Lan;
+import sfo.ops.network.Namespace;
 import sfo.testing.HostTest;
 
 /** The gate on appliance a, as appliance b sees it on the network. */
@@ -98,7 +100,7 @@ class AddressGateTest {
                 .isEqualTo(new AddressGate.State(Set.of(V4), "the host itself uses 10.77.0.11/24 on eth0"));
         assertThat(nft("list ruleset")).contains(Lan.V4).doesNotContain("10.77.0.11");
 
-        lan.ip.act(Namespace.named(Lan.A), List.of("addr del 10.77.0.11/24 dev eth0"), Lan.call());
+        lan.act(Namespace.named(Lan.A), List.of("addr del 10.77.0.11/24 dev eth0"), Lan.call());
         assertThat(gate.update(Lan.call())).isEqualTo(new AddressGate.State(Set.of(own, V4), ""));
     }
 
@@ -129,7 +131,7 @@ class AddressGateTest {
     }
 
     private void assignAddresses() throws HostException {
-        lan.ip.act(
+        lan.act(
                 Namespace.named(Lan.A),
                 List.of("addr add " + Lan.V4 + "/24 dev eth0", "addr add " + Lan.V6 + "/64 dev eth0 nodad"),
                 Lan.call());

@@ -1,4 +1,4 @@
-package sfo.ops.network;
+package sfo.ops.network.gate;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -19,6 +19,8 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
+import sfo.ops.network.Ip;
+import sfo.ops.network.Namespace;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Invalid;
 

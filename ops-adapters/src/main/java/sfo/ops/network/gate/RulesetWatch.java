@@ -1,4 +1,4 @@
-package sfo.ops.network;
+package sfo.ops.network.gate;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -9,6 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.network.Namespace;
+import sfo.ops.network.RawSocket;
 
 /** Follows the kernel's nftables events, and calls a listener when one table may have changed. Starts no process. */
 final class RulesetWatch implements AutoCloseable {
