@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import sfo.agent.lab.ControlSocket;
+import sfo.agent.control.client.ControlSocket;
 import sfo.agent.lab.Forwarder;
 import sfo.agent.lab.Lab;
 import sfo.agent.lab.WebLab;

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
+import sfo.agent.control.client.ControlSocket;
 import sfo.ops.exec.Exec;
 import sfo.protocol.json.Json;
 

@@ -1,4 +1,4 @@
-package sfo.agent.lab;
+package sfo.agent.control.client;
 
 import java.io.BufferedReader;
 import java.io.IOException;
