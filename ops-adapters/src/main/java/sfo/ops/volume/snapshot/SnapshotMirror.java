@@ -435,7 +435,8 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
         sender.start();
     }
 
-    private final class Heard implements SnapshotSender.Listener {
+    /** Receives a sender's results, on the sender's thread. */
+    final class Heard {
         private final String name;
         private final SnapshotReplica side;
 
@@ -444,8 +445,8 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
             this.side = side;
         }
 
-        @Override
-        public void delivered(SnapshotSender by, Instant when) throws HostException {
+        /** The other side has all that was written before. */
+        void delivered(SnapshotSender by, Instant when) throws HostException {
             synchronized (side) {
                 if (side.sender != by) {
                     return;
@@ -455,8 +456,7 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
             tell(name);
         }
 
-        @Override
-        public void failed(SnapshotSender by, String why) {
+        void failed(SnapshotSender by, String why) {
             synchronized (side) {
                 if (side.sender != by) {
                     return;

@@ -23,20 +23,12 @@ import sfo.protocol.model.Target;
  * taken only after the previous one has arrived. Sending stops at the first snapshot that fails to arrive.
  */
 final class SnapshotSender {
-    /** Told from its own thread. */
-    interface Listener {
-        /** The other side has all that was written before. */
-        void delivered(SnapshotSender by, Instant when) throws HostException;
-
-        void failed(SnapshotSender by, String why);
-    }
-
     final Target target;
     private final SnapshotStore volume;
     private final Supplier<SSLContext> keys;
     private final Duration every;
     private final long limit;
-    private final Listener listener;
+    private final SnapshotMirror.Heard listener;
     private final VersionTransfer versions;
     private final CountDownLatch ended = new CountDownLatch(1);
     private final ReentrantLock round = new ReentrantLock();
@@ -51,7 +43,7 @@ final class SnapshotSender {
             Supplier<SSLContext> keys,
             Duration every,
             long limit,
-            Listener listener) {
+            SnapshotMirror.Heard listener) {
         this.target = target;
         this.volume = volume;
         this.keys = keys;
