@@ -8,7 +8,13 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.mapping;
+import static java.util.stream.Collectors.toSet;
+import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
@@ -17,6 +23,8 @@ import java.net.InetAddress;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.LocalDateTime;
+import java.util.Map;
+import java.util.Set;
 import sfo.ops.volume.Mirror;
 import sfo.protocol.control.Client;
 import sfo.protocol.control.ExitCode;
@@ -26,6 +34,7 @@ import sfo.protocol.control.Frame;
 @AnalyzeClasses(packages = "sfo", importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
     private static final String RULES = "sfo.agent.rules..";
+    private static final int MAX_FILES_PER_PACKAGE = 28;
 
     /** The released interface {@code Host} returns a {@link Mirror}, so neither can move. */
     @ArchTest
@@ -33,6 +42,31 @@ class ArchitectureTest {
             .should()
             .beFreeOfCycles()
             .ignoreDependency(resideInAPackage("sfo.ops.api"), belongToAnyOf(Mirror.class));
+
+    /** Counts source files, including package-info.java. The names in {@code protocol} are stored, so it is exempt. */
+    @ArchTest
+    static void packagesAreSmall(JavaClasses classes) {
+        Map<String, Set<String>> files = classes.stream()
+                .filter(not(resideInAPackage("sfo.protocol..")))
+                .collect(groupingBy(JavaClass::getPackageName, mapping(ArchitectureTest::sourceFile, toSet())));
+        assertThat(files.keySet())
+                .isNotEmpty()
+                .filteredOn(name -> files.getOrDefault(name, Set.of()).size() > MAX_FILES_PER_PACKAGE)
+                .as("packages with more than %d files", MAX_FILES_PER_PACKAGE)
+                .isEmpty();
+    }
+
+    private static String sourceFile(JavaClass type) {
+        return type.getSourceCodeLocation().getSourceFileName();
+    }
+
+    @ArchTest
+    static final ArchRule productionCodeKnowsNeitherTheLabNorTheDemo = noClasses()
+            .that()
+            .resideOutsideOfPackages("sfo.agent.lab..", "sfo.agent.demo..")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage("sfo.agent.lab..", "sfo.agent.demo..");
 
     @ArchTest
     static final ArchRule onlyTheDemoDependsOnBoot = noClasses()
