@@ -16,7 +16,7 @@ public final class InstalledModules {
             "/usr/lib/samba/vfs",
             "/usr/local/samba/lib/vfs");
 
-    private static final boolean DIRECTORY_LEASES = knowsParameter("smb3 directory leases");
+    private static final boolean DIRECTORY_LEASES = exports("lp_smb3_directory_leases");
 
     private InstalledModules() {}
 
@@ -25,8 +25,8 @@ public final class InstalledModules {
         return DIRECTORY_LEASES;
     }
 
-    /** True if in doubt, because Samba ignores a parameter that it does not know. */
-    private static boolean knowsParameter(String name) {
+    /** Whether Samba's configuration library has a function. True if in doubt, because Samba ignores a parameter that it does not know. */
+    private static boolean exports(String name) {
         for (String directory : DIRECTORIES) {
             Path library = Path.of(directory, "../../libsmbconf.so.0").normalize();
             if (Files.exists(library)) {
