@@ -64,6 +64,10 @@ final class NfsGlobals {
                 locks || server.settings().isPresent()
                         ? "%include \"" + V4_FILE + "\"\n"
                         : v4(server, false, FORMER_LEASE, SHORTEST_GRACE));
+        if (server.settings().isPresent()) {
+            // Ganesha's directory cache misses changes by Samba and by local programs. A reload cannot turn it off.
+            out.append("MDCACHE {\n    Dir_Chunk = 0;\n}\n");
+        }
         out.append("LOG {\n    Default_Log_Level = EVENT;\n}\n");
         return out.toString();
     }
