@@ -228,7 +228,8 @@ final class Clients implements AutoCloseable {
             }
             case NFS_CHOWN -> {
                 int owner = 3000 + names++;
-                nfs.call("nfs_chown", "/" + file, owner, 0);
+                // By NFSv4, libnfs 5.0.2 reports success and changes nothing.
+                version3.call("nfs_chown", "/" + file, owner, 0);
                 node.put("owner", Integer.toString(owner));
             }
             case NFS_TIME -> {
