@@ -14,7 +14,7 @@ export function protectionCard({ definition, active, reasons, drill, servedHere 
   const spares = definition.members.filter(member => !holders.includes(member));
   const stopped = reasons.find(reason => reason.code === 'AUTO-FAILOVER-STOPPED');
   const unknown = !servedHere || reasons.some(reason => reason.code === 'CHECK-INCOMPLETE');
-  const offline = unit => reasons.some(reason => reason.code === 'RESOURCE-OFFLINE' && reason.text.startsWith(`unit:${unit} `));
+  const offline = unit => reasons.some(reason => reason.code === 'RESOURCE-OFFLINE' && reason.resource === `unit:${unit}`);
   return card('Protection', null, h('ul.rows', {},
     spares.length > 0 && row('Standby', 'neutral', holders.find(member => member !== active) ?? 'None', `Spares: ${spares.join(', ')}`),
     stopped ? row('Automatic failover', 'critical', 'Stopped', stopped.text)

@@ -27,6 +27,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import sfo.agent.failover.StepRunner.Outcome;
+import sfo.agent.rules.saga.AdjustResult;
 import sfo.agent.rules.saga.Planner;
 import sfo.agent.rules.saga.RepairRules;
 import sfo.agent.rules.saga.SagaDecision;
@@ -80,7 +81,7 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
         record PermitStored(String saga, SagaEvent.Permitted permit) implements Told {}
 
         /** @param id of the {@link Adjust} that is over */
-        record Adjusted(String saga, String id, String error, SagaState state) implements Told {}
+        record Adjusted(String saga, String id, AdjustResult result, SagaState state) implements Told {}
 
         /** What is wrong with what is served, for people. */
         record Looked(String saga, List<String> broken) implements Told {}
@@ -342,7 +343,7 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
         if (state.isOf(boot)) {
             runner.shutdown.track(saga, state);
         }
-        for (SagaEffect act : decision.acts()) {
+        for (SagaEffect act : decision.effects()) {
             carryOut(state, act);
         }
     }
@@ -373,7 +374,7 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
         } else if (act instanceof SagaEffect.TellPermitStored a) {
             parent.tell(new Told.PermitStored(saga, a.permit()));
         } else if (act instanceof SagaEffect.TellAdjusted a) {
-            asked.ifPresent(adjust -> parent.tell(new Told.Adjusted(saga, adjust.id(), a.error(), state)));
+            asked.ifPresent(adjust -> parent.tell(new Told.Adjusted(saga, adjust.id(), a.result(), state)));
             asked = Optional.empty();
         } else if (act instanceof SagaEffect.TellEnded) {
             parent.tell(new Told.Ended(saga, state));
@@ -400,8 +401,10 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
                                 : new SagaInput.Reverted(step.id(), cause(e), 0)));
     }
 
-    private void adjusted(CompletionStage<String> over) {
-        context.pipeToSelf(over, (error, e) -> new Submit(new SagaInput.AdjustOver(e == null ? error : cause(e))));
+    private void adjusted(CompletionStage<AdjustResult> over) {
+        context.pipeToSelf(
+                over,
+                (result, e) -> new Submit(new SagaInput.AdjustOver(e == null ? result : AdjustResult.of(cause(e)))));
     }
 
     /** Why a step must not act any more; asked right before it does, since fsync and queues take their time. */

@@ -6,6 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import sfo.agent.failover.StepRunner.Outcome;
+import sfo.agent.rules.saga.AdjustResult;
 import sfo.agent.rules.saga.Adjustment;
 import sfo.agent.rules.saga.InterfaceRestart;
 import sfo.agent.rules.saga.SagaState;
@@ -14,24 +15,24 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Step;
 
-/** Changes what is served step by step, and reverts the change if a step fails. A stage's value is the error, or empty. */
+/** Changes what is served step by step, and reverts the change if a step fails. */
 final class PlanChange {
     private PlanChange() {}
 
-    static CompletionStage<String> run(
+    static CompletionStage<AdjustResult> run(
             StepRunner runner, String saga, SagaState state, SagaEvent.AdjustIntended intent) {
         Map<String, Facts> before = before(state, intent);
         return change(runner, saga, state.plan(), intent.plan(), before)
                 .thenCompose(error -> error.isEmpty()
-                        ? CompletableFuture.completedFuture("")
+                        ? CompletableFuture.completedFuture(AdjustResult.APPLIED)
                         : back(runner, saga, state, intent, error));
     }
 
-    /** Makes the plan from before hold again; the value is {@code why}, and what went wrong with that. */
-    static CompletionStage<String> back(
+    /** Restores the previous plan after the error {@code why}. */
+    static CompletionStage<AdjustResult> back(
             StepRunner runner, String saga, SagaState state, SagaEvent.AdjustIntended intent, String why) {
         return change(runner, saga, intent.plan(), state.plan(), before(state, intent))
-                .thenApply(error -> error.isEmpty() ? why : why + InterfaceRestart.ROLLBACK_FAILED + error);
+                .thenApply(error -> AdjustResult.afterRollback(why, error));
     }
 
     private static Map<String, Facts> before(SagaState state, SagaEvent.AdjustIntended intent) {

@@ -21,19 +21,21 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import sfo.agent.rules.backup.BackupRules;
 import sfo.agent.rules.definition.SkipRules;
-import sfo.agent.rules.member.Assessment;
-import sfo.agent.rules.member.MemberEffect;
-import sfo.agent.rules.member.MemberRules;
-import sfo.agent.rules.member.OperatorRequest;
+import sfo.agent.rules.member.core.Assessment;
+import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.readiness.AccountRules;
 import sfo.agent.rules.readiness.FenceRules;
+import sfo.agent.rules.readiness.Finding;
 import sfo.agent.rules.readiness.HostRules;
 import sfo.agent.rules.readiness.LivenessRules;
 import sfo.agent.rules.readiness.LivenessRules.Heard;
 import sfo.agent.rules.readiness.LivenessRules.Probe;
+import sfo.agent.rules.readiness.LossTimes;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.rules.readiness.Prerequisites;
 import sfo.agent.rules.readiness.ReadinessRules;
+import sfo.agent.rules.readiness.Verdict;
 import sfo.config.load.Settings;
 import sfo.ops.api.Call;
 import sfo.ops.api.FenceDevices;
@@ -49,6 +51,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Nic;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 
 /** Proves and validates, touching nothing: collects what the rules decide on, everything at once. */
@@ -100,16 +103,16 @@ final class Assessor {
                     proof.ifPresent(
                             d -> reasons.addAll(ReadinessRules.dossier(seen.group(), d, unguarded(seen.found()))));
                     Optional<Instant> death = ask.death()
-                            .or(() -> proof.filter(d -> d.verdict().equals("DEAD"))
+                            .or(() -> proof.filter(d -> Verdict.DEAD.isOf(d))
                                     .map(d -> began)
-                                    .filter(at -> ReadinessRules.isDatable(
-                                            at, seen.mirrors().values())));
+                                    .filter(at -> LossTimes.areTrustworthy(
+                                            seen.mirrors().values(), at, Instant.now())));
                     reasons.addAll(ReadinessRules.assess(new ReadinessRules.Input(
                             seen.group(),
                             around.self(),
                             ask.from(),
                             seen.mirrors(),
-                            ask.said(),
+                            ask.reported(),
                             lastSign.get().map(PeerResponse::at),
                             death,
                             seen.flaw(),
@@ -130,8 +133,8 @@ final class Assessor {
     private CompletionStage<Optional<Reason>> fence(
             MemberEffect.Assess ask, Supplier<Optional<PeerResponse>> lastSign) {
         Optional<Settings.Fence> fence = peer(ask.from()).flatMap(Settings.Peer::fence);
-        boolean carriedOut =
-                ask.what() instanceof OperatorRequest.Failover f && !f.request().dryRun();
+        boolean carriedOut = ask.request() instanceof OperatorRequest.Failover f
+                && !f.request().dryRun();
         if (fence.isEmpty() || carriedOut) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
@@ -140,7 +143,7 @@ final class Assessor {
             try {
                 FenceDevices.Finding found = around.host().fences().ask(ask.from());
                 boolean lives = lastSign.get()
-                        .filter(sign -> sign.age(System.nanoTime()).compareTo(MemberRules.SILENT) < 0)
+                        .filter(sign -> sign.age(System.nanoTime()).compareTo(Timings.SILENT) < 0)
                         .isPresent();
                 return FenceRules.readiness(ask.from(), agent, Optional.of(found.off()), found.detail(), lives);
             } catch (HostException e) {
@@ -243,7 +246,7 @@ final class Assessor {
         for (Volume volume : group.volumes()) {
             taken.addAll(around.host().mirror().findings(group.name(), volume, Call.within(LOOK)));
         }
-        Optional<String> flaw = newest.inventory().isPresent() || (ask.given() && newest.lacksGroup())
+        Optional<String> flaw = newest.inventory().isPresent() || (ask.justHandedOver() && newest.lacksGroup())
                 ? Optional.empty()
                 : Optional.of(newest.flaw());
         return new Seen(group, flaw, found, devices, around.host().startedAtBoot(travels, pools), List.of(), taken);
@@ -265,7 +268,7 @@ final class Assessor {
     }
 
     private static GroupDefinition served(MemberEffect.Assess ask, GroupDefinition group) {
-        return ask.what() instanceof OperatorRequest.Failover f
+        return ask.request() instanceof OperatorRequest.Failover f
                 ? SkipRules.without(group, f.request().skip())
                 : group;
     }
@@ -443,9 +446,9 @@ final class Assessor {
 
     private static EvidenceView heartbeats(Optional<PeerResponse> lastSign, long began) {
         boolean fresh = lastSign.filter(sign -> sign.isAfter(began)).isPresent();
-        return new EvidenceView(
-                "heartbeats",
-                fresh ? "ALIVE" : "PROVES_NOTHING",
-                lastSign.map(sign -> "last received at " + sign.at()).orElse("never received"));
+        return (fresh ? Finding.ALIVE : Finding.PROVES_NOTHING)
+                .on(
+                        "heartbeats",
+                        lastSign.map(sign -> "last received at " + sign.at()).orElse("never received"));
     }
 }

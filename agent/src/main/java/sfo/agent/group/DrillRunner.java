@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 import sfo.agent.failover.StepRunner;
 import sfo.agent.rules.drill.DrillRules;
 import sfo.agent.rules.group.GroupViews;
-import sfo.agent.rules.member.MemberRules;
+import sfo.agent.rules.member.core.Answers;
 import sfo.ops.api.Drills;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Drill;
@@ -50,7 +50,7 @@ public final class DrillRunner {
         return runner.waiting(() -> drills.get()
                 .run(group, plan, DrillRules.untested(group), progress)
                 .map(DrillRunner::answer)
-                .orElseGet(() -> MemberRules.busy(group.name(), "a drill or a failover")));
+                .orElseGet(() -> Answers.busy(group.name(), "a drill or a failover")));
     }
 
     private static Answer answer(Drill drill) {

@@ -10,26 +10,28 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import sfo.agent.rules.member.Input;
-import sfo.agent.rules.member.Member;
-import sfo.agent.rules.member.MemberEffect;
 import sfo.agent.rules.member.Memory;
+import sfo.agent.rules.member.core.Dispatch;
+import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.Member;
+import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.readiness.LivenessRules;
 import sfo.agent.rules.readiness.PeerResponse;
+import sfo.agent.rules.readiness.Verdict;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.protocol.control.Views.EvidenceView;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
-import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
-import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.Hello;
 
 /** Carries out the effects that a member's rules decided on, and feeds their outcomes back as inputs. Never blocks. */
@@ -38,18 +40,56 @@ final class EffectRunner {
     private static final Duration LIMIT = Duration.ofSeconds(20);
     private static final Duration LEASE = Duration.ofSeconds(2);
 
+    private static final BiConsumer<EffectRunner, MemberEffect> EFFECTS = new Dispatch<MemberEffect, EffectRunner>(
+                    MemberEffect.class)
+            .ignore(MemberEffect.PublishStanding.class) // GroupMember does this, because it has the stored state.
+            .on(MemberEffect.Send.class, (r, e) -> r.around.peers().tell(e.to(), e.message()))
+            .on(MemberEffect.Reply.class, (r, e) -> r.operators.answer(e.requestId(), e.answer()))
+            .on(MemberEffect.Show.class, (r, e) -> r.operators.show(e.requestId(), e.progress()))
+            .on(MemberEffect.Saga.class, (r, e) -> r.sagas.tell(e.saga(), e.order()))
+            .on(MemberEffect.Assess.class, EffectRunner::assess)
+            .on(MemberEffect.Fence.class, EffectRunner::fence)
+            .on(MemberEffect.ProbeReceiver.class, EffectRunner::prove)
+            .on(MemberEffect.Probe.class, (r, e) -> r.probe(e, true))
+            .on(MemberEffect.OpenTargets.class, EffectRunner::openTargets)
+            .on(MemberEffect.InspectMounts.class, EffectRunner::inspectMounts)
+            .on(MemberEffect.AskClaims.class, EffectRunner::askClaims)
+            .on(MemberEffect.ReadSaga.class, EffectRunner::readSaga)
+            .on(
+                    MemberEffect.AcceptLoss.class,
+                    (r, e) -> r.mirrors.tell(new Mirrors.AcceptLoss(r.me.group(), e.accepted())))
+            .on(
+                    MemberEffect.PeerMirrors.class,
+                    (r, e) -> r.mirrors.tell(new Mirrors.PeerStates(r.me.group(), e.peer(), e.states())))
+            .on(MemberEffect.SetMirroring.class, EffectRunner::setMirroring)
+            .on(
+                    MemberEffect.DropMirror.class,
+                    (r, e) -> r.mirrors.tell(new Mirrors.Drop(r.me.group(), e.volume(), e.link())))
+            .on(MemberEffect.SayHello.class, (r, e) -> r.around.peers().sayHello())
+            .on(MemberEffect.ListConnections.class, (r, e) -> r.listConnections())
+            .on(MemberEffect.Down.class, (r, e) -> r.around.peers().down(e.appliance()))
+            .on(MemberEffect.PassUntil.class, EffectRunner::passUntil)
+            .on(
+                    MemberEffect.ExpectHeartbeat.class,
+                    (r, e) -> r.timer.accept(new Input.HeartbeatMissed(e.appliance()), Duration.ofMillis(e.millis())))
+            .on(MemberEffect.WakeIn.class, (r, e) -> r.timer.accept(new Input.Wake(), Duration.ofMillis(e.millis())))
+            .on(MemberEffect.Warn.class, (r, e) -> log.warn("{}", e.text()))
+            .complete();
+
     private final Member me;
     private final GroupEnvironment around;
     private final ActorRef<Mirrors.Command> mirrors;
     private final SagaChildren sagas;
     private final PendingRequests operators;
     private final Consumer<Input> comesIn;
+    private final BiConsumer<Input, Duration> timer;
     private final Supplier<Memory> memory;
     private final Assessor assessor;
 
     /**
      * @param memory what the member knows at this moment; asked on any thread
      * @param comesIn takes an input for the member, on any thread
+     * @param timer delivers an input later, replacing the timer of an equal one
      */
     EffectRunner(
             Member me,
@@ -58,7 +98,9 @@ final class EffectRunner {
             SagaChildren sagas,
             PendingRequests operators,
             Supplier<Memory> memory,
-            Consumer<Input> comesIn) {
+            Consumer<Input> comesIn,
+            BiConsumer<Input, Duration> timer) {
+        this.timer = timer;
         this.me = me;
         this.around = around;
         this.mirrors = mirrors;
@@ -69,104 +111,71 @@ final class EffectRunner {
         this.assessor = new Assessor(around);
     }
 
-    void carryOut(MemberEffect act) {
-        if (act instanceof MemberEffect.Send a) {
-            send(a.to(), a.message());
-        } else if (act instanceof MemberEffect.Reply a) {
-            operators.answer(a.wish(), a.answer());
-        } else if (act instanceof MemberEffect.Show a) {
-            operators.show(a.wish(), a.news());
-        } else if (act instanceof MemberEffect.Saga a) {
-            sagas.tell(a.saga(), a.order());
-        } else if (act instanceof MemberEffect.Assess a) {
-            assess(a);
-        } else if (act instanceof MemberEffect.Fence a) {
-            fence(a);
-        } else if (act instanceof MemberEffect.Prove a) {
-            prove(a);
-        } else if (act instanceof MemberEffect.LookAt a) {
-            lookAt(a, true);
-        } else if (act instanceof MemberEffect.OpenTargets a) {
-            openTargets(a);
-        } else if (act instanceof MemberEffect.InspectMounts a) {
-            inspectMounts(a);
-        } else if (act instanceof MemberEffect.AskClaims a) {
-            askClaims(a);
-        } else if (act instanceof MemberEffect.AskSaga a) {
-            sagas.show(a.saga(), saga -> comesIn.accept(new Input.SagaIs(a.wish(), a.what(), a.saga(), saga)));
-        } else if (act instanceof MemberEffect.AcceptLoss a) {
-            mirrors.tell(new Mirrors.AcceptLoss(me.group(), a.accepted()));
-        } else if (act instanceof MemberEffect.PeerMirrors a) {
-            mirrors.tell(new Mirrors.PeerStates(me.group(), a.peer(), a.states()));
-        } else if (act instanceof MemberEffect.KeepMirror a) {
-            mirrors.tell(new Mirrors.Wanted(me.group(), a.volume(), a.wanted(), operators.error(a.wish())));
-        } else if (act instanceof MemberEffect.DropMirror a) {
-            mirrors.tell(new Mirrors.Drop(me.group(), a.volume(), a.link()));
-        } else if (act instanceof MemberEffect.SayHello) {
-            around.peers().sayHello();
-        } else if (act instanceof MemberEffect.LookWhoIsConnected) {
-            lookWhoIsConnected();
-        } else if (act instanceof MemberEffect.Down a) {
-            around.peers().down(a.appliance());
-        } else if (act instanceof MemberEffect.PassUntil a) {
-            passUntil(a);
-        } else if (act instanceof MemberEffect.Warn a) {
-            log.warn("{}", a.text());
-        } else {
-            throw new IllegalStateException("no handler for " + act);
-        }
+    void carryOut(MemberEffect effect) {
+        EFFECTS.accept(this, effect);
     }
 
-    private void send(String to, GroupMessage message) {
-        around.peers().tell(to, message);
+    private void readSaga(MemberEffect.ReadSaga read) {
+        sagas.show(
+                read.saga(),
+                state -> comesIn.accept(new Input.SagaRead(read.requestId(), read.request(), read.saga(), state)));
+    }
+
+    private void setMirroring(MemberEffect.SetMirroring set) {
+        mirrors.tell(new Mirrors.Wanted(me.group(), set.volume(), set.enabled(), operators.error(set.requestId())));
     }
 
     /** On any channel. */
     private Optional<PeerResponse> lastSign(String appliance) {
         return PeerResponse.last(Stream.concat(
-                Optional.ofNullable(memory.get().lastSigns().get(appliance)).stream(),
+                Optional.ofNullable(memory.get().liveness().responses().get(appliance)).stream(),
                 around.peers().lastSeen(appliance).stream()));
     }
 
     private List<EvidenceView> withTold(List<EvidenceView> evidence, String appliance) {
-        Optional<PeerResponse> told = Optional.ofNullable(memory.get().told().get(appliance));
+        Optional<PeerResponse> told =
+                Optional.ofNullable(memory.get().liveness().relayed().get(appliance));
         return LivenessRules.withTold(evidence, told, lastSign(appliance), System.nanoTime());
     }
 
     private void assess(MemberEffect.Assess a) {
         assessor.assess(a, () -> lastSign(a.from()), withTold(a.evidence(), a.from()))
                 .whenComplete((assessed, error) -> comesIn.accept(new Input.Assessed(
-                        a.wish(), a.what(), Optional.ofNullable(assessed), error == null ? "" : message(error))));
+                        a.requestId(),
+                        a.request(),
+                        Optional.ofNullable(assessed),
+                        error == null ? "" : message(error))));
     }
 
     private void fence(MemberEffect.Fence a) {
         around.runner()
                 .blocking(() -> around.host().fences().switchOff(a.appliance()))
                 .whenComplete((found, error) -> comesIn.accept(new Input.Fenced(
-                        a.wish(),
+                        a.requestId(),
                         a.appliance(),
                         error == null && found.off(),
                         error == null ? found.detail() : message(error))));
     }
 
-    private void prove(MemberEffect.Prove a) {
+    private void prove(MemberEffect.ProbeReceiver a) {
         assessor.isDead(a.group(), a.appliance(), () -> lastSign(a.appliance()), withTold(List.of(), a.appliance()))
-                .whenComplete((dead, error) -> comesIn.accept(new Input.Proved(a.permit(), error == null && dead)));
+                .whenComplete(
+                        (dead, error) -> comesIn.accept(new Input.ReceiverProbed(a.permit(), error == null && dead)));
     }
 
-    /** A look that tells nothing is taken once more: a moment's trouble of this host does not withdraw a proved death. */
-    private void lookAt(MemberEffect.LookAt a, boolean again) {
+    /** An inconclusive probe is repeated once, so that a brief fault of this host does not withdraw a proof. */
+    private void probe(MemberEffect.Probe a, boolean again) {
         Instant began = Instant.now();
         assessor.prove(a.group(), a.appliance(), () -> lastSign(a.appliance()), withTold(List.of(), a.appliance()))
                 .whenComplete((dossier, error) -> {
-                    String verdict = error == null ? dossier.verdict() : "UNKNOWN";
-                    if (again && verdict.equals("UNKNOWN")) {
-                        lookAt(a, false);
+                    if (again && (error != null || Verdict.UNKNOWN.isOf(dossier))) {
+                        probe(a, false);
                     } else {
                         if (error != null) {
                             log.warn("failed to probe appliance {}: {}", a.appliance(), message(error));
                         }
-                        comesIn.accept(new Input.LookedAt(a.appliance(), verdict.equals("DEAD"), began));
+                        comesIn.accept(
+                                new Input.Probed(a.appliance(), error == null && Verdict.DEAD.isOf(dossier), began));
                     }
                 });
     }
@@ -201,12 +210,9 @@ final class EffectRunner {
                 .blocking(() -> around.host().busyMounts(a.group()))
                 .toCompletableFuture()
                 .orTimeout(LIMIT.toMillis(), TimeUnit.MILLISECONDS)
-                .exceptionally(e -> List.of(new Reason(
-                        "LOOK-FAILED",
-                        Reason.Weight.BLOCKS,
-                        "failed to inspect the mounts on " + me.self() + ": " + message(e),
-                        "run the command again")))
-                .thenAccept(found -> comesIn.accept(new Input.MountsInspected(a.wish(), found)));
+                .exceptionally(e -> List.of(ReasonCode.LOOK_FAILED.blocks(
+                        "failed to inspect the mounts on " + me.self() + ": " + message(e), "run the command again")))
+                .thenAccept(found -> comesIn.accept(new Input.MountsInspected(a.requestId(), found)));
     }
 
     private void askClaims(MemberEffect.AskClaims a) {
@@ -222,7 +228,7 @@ final class EffectRunner {
                             answer.join().ifPresent(claim -> said.put(member, claim));
                         }
                     });
-                    comesIn.accept(new Input.Claims(a.wish(), said));
+                    comesIn.accept(new Input.PeerClaims(a.requestId(), said));
                 });
     }
 
@@ -240,7 +246,7 @@ final class EffectRunner {
                 });
     }
 
-    private void lookWhoIsConnected() {
+    private void listConnections() {
         around.runner().blocking(() -> around.host().connections(me.group())).whenComplete((found, error) -> {
             if (error == null) {
                 comesIn.accept(new Input.Connected(found));

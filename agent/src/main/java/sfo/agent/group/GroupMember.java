@@ -13,7 +13,6 @@ import akka.persistence.typed.javadsl.Effect;
 import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
 import akka.persistence.typed.javadsl.SignalHandler;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -30,15 +29,15 @@ import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.group.GroupViews;
-import sfo.agent.rules.member.AutoFailoverFlow;
 import sfo.agent.rules.member.Decision;
-import sfo.agent.rules.member.Input;
-import sfo.agent.rules.member.Member;
-import sfo.agent.rules.member.MemberEffect;
 import sfo.agent.rules.member.MemberRules;
+import sfo.agent.rules.member.MemberStatus;
 import sfo.agent.rules.member.Memory;
-import sfo.agent.rules.member.Moment;
-import sfo.agent.rules.member.OperatorRequest;
+import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.Member;
+import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.core.Moment;
+import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.rules.saga.SagaViews;
 import sfo.config.load.Settings;
@@ -48,16 +47,15 @@ import sfo.protocol.control.Progress;
 import sfo.protocol.control.Views;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage;
 
 /**
- * One appliance's part in one group: its definition, the claims, the heartbeats; it stands by or holds. {@link MemberRules}
+ * One appliance's member of one group. {@link MemberRules}
  * decides; this actor stores what was decided, then has {@link EffectRunner} carry it out.
  */
 public final class GroupMember extends EventSourcedBehavior<GroupMember.Command, GroupEvent, GroupState> {
-    private static final Duration TICK = Duration.ofSeconds(1);
-
     public sealed interface Command {}
 
     public record PeerSays(GroupMessage message) implements Command {}
@@ -71,11 +69,11 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
 
     public record ShowCheckpoint(String saga, CompletableFuture<Answer> reply) implements Command {}
 
-    /** Something an operator wants. */
-    public record Wanted(OperatorRequest wish, CompletableFuture<Answer> reply, Consumer<Progress> progress)
+    /** An operator's request. */
+    public record Wanted(OperatorRequest request, CompletableFuture<Answer> reply, Consumer<Progress> progress)
             implements Command {}
 
-    /** What was asked for, or has happened. */
+    /** A timer, or the result of an effect. */
     record In(Input input) implements Command {}
 
     private record MirrorsAre(List<MirrorState> states) implements Command {}
@@ -91,10 +89,10 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
     private final Member me;
     private final SagaChildren sagas;
     private final PendingRequests operators = new PendingRequests();
-    private final EffectRunner acts;
+    private final EffectRunner effects;
     private volatile Memory memory;
-    /** To be said should the journal not take what is being stored. */
-    private List<MemberEffect> unsaid = List.of();
+    /** The answers to give if the journal fails to store the current decision. */
+    private List<MemberEffect> repliesIfLost = List.of();
 
     public static Behavior<Command> create(
             String group, GroupEnvironment around, ActorRef<Mirrors.Command> mirrorKeeper, ActorRef<Object> registry) {
@@ -133,14 +131,15 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
                                 peer -> peer.fence().orElseThrow().agent())));
         this.memory = Memory.fresh(System.nanoTime());
         this.sagas = new SagaChildren(context, around, context.messageAdapter(Told.class, SagaTold::new));
-        this.acts = new EffectRunner(
+        this.effects = new EffectRunner(
                 me,
                 around,
                 mirrorKeeper,
                 sagas,
                 operators,
                 () -> memory,
-                input -> context.getSelf().tell(new In(input)));
+                input -> context.getSelf().tell(new In(input)),
+                (input, delay) -> timers.startSingleTimer(input, new In(input), delay));
     }
 
     @Override
@@ -158,7 +157,7 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
         return newSignalHandlerBuilder()
                 .onSignal(RecoveryCompleted.instance(), this::recovered)
                 .onSignal(PostStop.instance(), state -> {
-                    sayUnsaid();
+                    answerLostDecision();
                     carryOut(state, decide(state, new Input.Stopped()));
                 })
                 .build();
@@ -168,16 +167,17 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
     public CommandHandler<Command, GroupEvent, GroupState> commandHandler() {
         return newCommandHandlerBuilder()
                 .forAnyState()
-                .onCommand(PeerSays.class, (state, c) -> on(state, new Input.Heard(c.message())))
+                .onCommand(PeerSays.class, (state, c) -> on(state, new Input.Received(c.message())))
                 .onCommand(In.class, (state, c) -> on(state, c.input()))
                 .onCommand(MirrorsAre.class, (state, c) -> on(state, new Input.Mirrors(c.states())))
                 .onCommand(
                         Wanted.class,
-                        (state, c) -> on(state, new Input.Wanted(operators.asks(c.reply(), c.progress()), c.wish())))
+                        (state, c) ->
+                                on(state, new Input.Request(operators.asks(c.reply(), c.progress()), c.request())))
                 .onCommand(
                         MirrorWanted.class,
                         (state, c) ->
-                                on(state, new Input.MirrorWanted(operators.asks(c.reply()), c.volume(), c.wanted())))
+                                on(state, new Input.MirrorRequest(operators.asks(c.reply()), c.volume(), c.wanted())))
                 .onCommand(SagaTold.class, (state, c) -> sagaTold(state, c.news()))
                 .onCommand(
                         ShowSaga.class,
@@ -204,16 +204,16 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
         if (decision.events().isEmpty()) {
             return Effect().none().thenRun(s -> carryOut(s, decision));
         }
-        unsaid = MemberRules.unsaid(me, decision);
+        repliesIfLost = decision.repliesIfLost(me.group());
         return Effect().persist(decision.events()).thenRun((GroupState s) -> {
-            unsaid = List.of();
+            repliesIfLost = List.of();
             carryOut(s, decision);
         });
     }
 
-    private void sayUnsaid() {
-        unsaid.forEach(acts::carryOut);
-        unsaid = List.of();
+    private void answerLostDecision() {
+        repliesIfLost.forEach(effects::carryOut);
+        repliesIfLost = List.of();
     }
 
     private Decision decide(GroupState state, Input input) {
@@ -221,11 +221,12 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
         try {
             decision = MemberRules.on(me, state, memory, now(state), input);
         } catch (RuntimeException e) {
-            // neither this actor nor the patience of an operator ends with it
+            // The actor continues, and the operator is answered.
             context.getLog().error("group {}: failed to handle {}", me.group(), input, e);
-            if (input instanceof Input.Wanted wanted) {
+            if (input instanceof Input.Request wanted) {
                 operators.answer(
-                        wanted.wish(), Answer.of(ExitCode.ROLLED_BACK, "internal error, no changes were made: " + e));
+                        wanted.requestId(),
+                        Answer.of(ExitCode.ROLLED_BACK, "internal error, no changes were made: " + e));
             }
             decision = new Decision(memory, List.of(), List.of());
         }
@@ -234,21 +235,16 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
     }
 
     private void carryOut(GroupState state, Decision decision) {
-        for (MemberEffect act : decision.acts()) {
+        for (MemberEffect effect : decision.effects()) {
             try {
-                if (act instanceof MemberEffect.TellStanding) {
+                if (effect instanceof MemberEffect.PublishStanding) {
                     tellStanding(state);
-                } else if (act instanceof MemberEffect.ExpectWord a) {
-                    Command none = new In(new Input.NoWord(a.appliance()));
-                    timers.startSingleTimer("word of " + a.appliance(), none, Duration.ofMillis(a.millis()));
-                } else if (act instanceof MemberEffect.WakeIn a) {
-                    timers.startSingleTimer(new In(new Input.Wake()), Duration.ofMillis(a.millis()));
                 } else {
-                    acts.carryOut(act);
+                    effects.carryOut(effect);
                 }
             } catch (RuntimeException e) {
-                context.getLog().error("group {}: failed to execute {}", me.group(), act, e);
-                context.getSelf().tell(new In(new Input.Broke(e.toString())));
+                context.getLog().error("group {}: failed to execute {}", me.group(), effect, e);
+                context.getSelf().tell(new In(new Input.EffectFailed(e.toString())));
             }
         }
     }
@@ -268,9 +264,9 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
 
     /** After a start, and again after the journal failed. */
     private void recovered(GroupState state) {
-        timers.startTimerWithFixedDelay(new In(new Input.Tick()), TICK);
+        timers.startTimerWithFixedDelay(new In(new Input.Tick()), Timings.HEARTBEAT);
         tellHolding(state);
-        sayUnsaid();
+        answerLostDecision();
         carryOut(state, decide(state, new Input.JournalRead()));
     }
 
@@ -279,14 +275,14 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
         return new GroupViews.Known(
                 state,
                 standing(state),
-                memory.mirrors(),
-                List.copyOf(memory.beats().keySet()),
-                memory.broken(),
+                memory.replicas().states(),
+                List.copyOf(memory.liveness().heartbeats().keySet()),
+                memory.monitor().faults(),
                 shown.flatMap(sagas::last),
-                MemberRules.waitsFor(me, state, memory, System.nanoTime()),
-                memory.beats().values().stream()
+                MemberStatus.waitsFor(me, state, memory, System.nanoTime()),
+                memory.liveness().heartbeats().values().stream()
                         .collect(Collectors.toMap(GroupMessage.Beat::from, GroupMessage.Beat::mirrors)),
-                AutoFailoverFlow.notes(me, state, memory));
+                MemberStatus.automaticFailover(me, state, memory));
     }
 
     private Standing standing(GroupState state) {
@@ -321,18 +317,18 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
         if (news instanceof Told.Moved moved) {
             memory.operation()
                     .filter(o -> o.saga().equals(Optional.of(saga)))
-                    .ifPresent(o -> operators.moved(o.wish(), saga, moved.state()));
+                    .ifPresent(o -> operators.moved(o.requestId(), saga, moved.state()));
             return Effect().none();
         } else if (news instanceof Told.WantsHandOver wants) {
             return on(state, new Input.SagaWantsHandOver(saga, wants.state()));
         } else if (news instanceof Told.PermitStored stored) {
             return on(state, new Input.PermitStored(stored.permit()));
         } else if (news instanceof Told.Adjusted adjusted) {
-            return on(state, new Input.SagaAdjusted(saga, adjusted.id(), adjusted.error()));
+            return on(state, new Input.SagaAdjusted(saga, adjusted.id(), adjusted.result()));
         } else if (news instanceof Told.Looked looked) {
             ActorRef<Command> self = context.getSelf();
             sagas.show(saga, served -> self.tell(new In(new Input.SagaServes(saga, served))));
-            return on(state, new Input.SagaLooked(saga, looked.broken()));
+            return on(state, new Input.ResourcesProbed(saga, looked.broken()));
         } else if (news instanceof Told.Ended ended) {
             return on(state, new Input.SagaEnded(saga, ended.state()));
         }

@@ -19,13 +19,14 @@ import sfo.agent.group.GroupEnvironment.BackupSource;
 import sfo.agent.journal.JournalRepair;
 import sfo.agent.membership.HelloWatch;
 import sfo.agent.membership.Membership;
-import sfo.agent.rules.member.Input;
+import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.runtime.AgentContext;
 import sfo.agent.runtime.Part;
 import sfo.ops.api.Host;
 import sfo.protocol.model.Inventory;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.peer.Hello;
 import sfo.protocol.peer.PeerMessage;
 
@@ -203,7 +204,7 @@ public final class GroupsPart implements Part {
                                     .map(Reason::text)
                                     .findFirst()
                                     .orElse("no config backup was ever received"),
-                            codes(found).equals(List.of("BACKUP-LACKS-GROUP"))))
+                            codes(found).equals(List.of(ReasonCode.BACKUP_LACKS_GROUP.code()))))
                     .exceptionally(e -> new Newest(Optional.empty(), String.valueOf(e.getMessage()), false));
         }
 

@@ -7,16 +7,17 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import sfo.agent.rules.alert.Observation;
-import sfo.agent.rules.definition.SkipRules;
 import sfo.agent.rules.definition.UnitRules;
-import sfo.agent.rules.member.AutoFailoverFlow;
 import sfo.protocol.control.Drill;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ResyncProgress;
 import sfo.protocol.model.ServiceRun;
 import sfo.protocol.model.Volume;
@@ -25,7 +26,8 @@ import sfo.protocol.model.Volume;
 final class Metrics {
     private static final List<String> MEMBER_STATES = List.of("up", "joining", "unreachable", "down", "absent");
     private static final List<String> ROLES = List.of("active", "standby", "spare", "witness");
-    private static final Set<String> OUTAGES = Set.of("NOT-SERVED", SkipRules.OFFLINE);
+    private static final Predicate<Reason> OUTAGES =
+            ReasonCode.anyOf(ReasonCode.NOT_SERVED, ReasonCode.RESOURCE_OFFLINE);
     private static final Set<Sync> BEHIND = Set.of(Sync.SOLO, Sync.SYNCING);
 
     private final Observation seen;
@@ -94,10 +96,7 @@ final class Metrics {
         GroupDefinition definition = group.definition();
         String name = definition.name();
         samples.flag(Metric.AUTO_FAILOVER_ENABLED, definition.autoFailover().isPresent(), name);
-        samples.flag(
-                Metric.AUTO_FAILOVER_STOPPED,
-                group.reasons().stream().anyMatch(reason -> reason.code().equals(AutoFailoverFlow.STOPPED)),
-                name);
+        samples.flag(Metric.AUTO_FAILOVER_STOPPED, ReasonCode.AUTO_FAILOVER_STOPPED.isIn(group.reasons()), name);
         definition
                 .members()
                 .forEach(member -> samples.flag(Metric.REPLICA_HOLDER, !definition.isSpare(member), name, member));
@@ -125,7 +124,7 @@ final class Metrics {
     private static boolean isServing(Views.GroupView group) {
         return group.servedHere()
                 && group.waiting().isEmpty()
-                && group.reasons().stream().noneMatch(reason -> OUTAGES.contains(reason.code()));
+                && group.reasons().stream().noneMatch(OUTAGES);
     }
 
     /** The active appliance has findings too, but it cannot know whether a standby would refuse a failover. */

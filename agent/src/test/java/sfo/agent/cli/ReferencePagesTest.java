@@ -13,8 +13,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -32,12 +30,9 @@ class ReferencePagesTest {
             "./mvnw test -pl agent -am -Dtest=ReferencePagesTest -Dsurefire.failIfNoSpecifiedTests=false -Dsfo.manual.write=true";
     private static final String END = "<!-- end generated -->";
 
-    /** An upper-case literal that has a dash, or that is the first argument of a new Reason. */
-    private static final Pattern REASON_CODE =
-            Pattern.compile("(?:new Reason\\(\\s*\"|\"(?=[A-Z]+-[A-Z]))([A-Z][A-Z-]+)\"");
-
+    private static final Pattern REASON_CODE = Pattern.compile("ReasonCode\\s*\\.([A-Z_]+)\\b");
     private static final Pattern CODE_AND_WEIGHT =
-            Pattern.compile("new Reason\\(\\s*\"([A-Z-]+)\",\\s*(?:Reason\\.)?Weight\\.([A-Z]+),");
+            Pattern.compile("ReasonCode\\s*\\.([A-Z_]+)\\s*\\.(blocks|lossy|warns)\\(");
 
     @Test
     void commandsPageIsUpToDate() throws IOException {
@@ -72,23 +67,24 @@ class ReferencePagesTest {
 
     @Test
     void theCatalogueListsExactlyTheReasonCodesInTheSource() throws IOException {
-        Set<String> used = matches(REASON_CODE).stream()
-                .map(match -> match.group(1))
-                .collect(Collectors.toCollection(TreeSet::new));
-        matches(Pattern.compile("ReasonCode\\.([A-Z_]+)\\b"))
-                .forEach(match -> used.add(ReasonCode.valueOf(match.group(1)).code()));
-        assertThat(Stream.of(ReasonCode.values()).map(ReasonCode::code)).containsExactlyInAnyOrderElementsOf(used);
+        assertThat(matches(REASON_CODE).stream()
+                        .map(match -> ReasonCode.valueOf(match.group(1)))
+                        .distinct())
+                .containsExactlyInAnyOrder(ReasonCode.values());
+        assertThat(matches(Pattern.compile("new Reason\\(\\s*\"[A-Z-]+\"")).stream()
+                        .map(MatchResult::group))
+                .as("reasons whose code bypasses the catalogue")
+                .isEmpty();
     }
 
     @Test
     void theCatalogueListsTheWeightsInTheSource() throws IOException {
         assertThat(matches(CODE_AND_WEIGHT))
                 .hasSizeGreaterThan(30)
-                .allSatisfy(match -> assertThat(
-                                ReasonCode.valueOf(match.group(1).replace('-', '_'))
-                                        .weights())
-                        .as(match.group(1))
-                        .contains(Reason.Weight.valueOf(match.group(2))));
+                .allSatisfy(
+                        match -> assertThat(ReasonCode.valueOf(match.group(1)).weights())
+                                .as(match.group(1))
+                                .contains(Reason.Weight.valueOf(match.group(2).toUpperCase(Locale.ROOT))));
     }
 
     @Test

@@ -162,7 +162,7 @@ class FailoverSagaTest {
         go.countDown();
         Told.Adjusted adjusted = awaitTold(Told.Adjusted.class);
         assertThat(adjusted.id()).isEqualTo("next");
-        assertThat(adjusted.error()).isEmpty();
+        assertThat(adjusted.result().error()).isEmpty();
         assertThat(host.there).containsExactlyInAnyOrder("one", "two", "open", "other");
         assertThat(host.changes()).containsSubsequence("revert more", "apply other");
     }

@@ -22,7 +22,7 @@ import java.util.function.Predicate;
 import sfo.agent.failover.StepRunner;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupViews;
-import sfo.agent.rules.member.OperatorRequest;
+import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.config.load.Settings;
 import sfo.ops.embedded.EmbeddedHost;
 import sfo.ops.embedded.World;

@@ -3,22 +3,21 @@ package sfo.it.simulate;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
-import sfo.agent.rules.member.Input;
+import sfo.agent.rules.member.core.Input;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Timings;
 
 /** The mirror between the two sides of a pair: replicating, stalled, alone, mid-resync; a model of what daemons do. */
 final class Mirror {
     private static final long TICK = 250;
-    /** A primary whose peer vanished acknowledges nothing for so long before it goes on alone. */
-    private static final int STALL = 4_500;
-    /** A replica that heard nothing for so long takes its link for lost. */
-    private static final int SILENT = 3_000;
 
-    /** How much longer the primary waits in a group with automatic failover, after it has noticed the loss. */
-    private static final int HOLD = 10_000;
+    /** A real primary continues standalone up to 400 ms before its timeout, or up to 500 ms after it. */
+    private static final int SHORTEST_STALL = (int) Timings.PRIMARY_TIMEOUT.toMillis() - 400;
+
+    private static final int STALL_SPREAD = 900;
 
     private final Group group;
     private final World world;
@@ -122,7 +121,8 @@ final class Mirror {
             stalledSince = world.now();
             // In the worst case, a reset tells the primary at once.
             boolean holds = world.automatic && world.core.holdsWrites() && p.side.sync == Sync.REPLICATING;
-            stallEnds = world.now() + (holds ? HOLD : 3_600 + world.dice(STALL - 3_600));
+            stallEnds =
+                    world.now() + (holds ? Timings.WRITE_HOLD.toMillis() : SHORTEST_STALL + world.dice(STALL_SPREAD));
         } else if (world.now() >= stallEnds) {
             stalledSince = -1;
             p.side.link = "";
@@ -164,7 +164,7 @@ final class Mirror {
             if (!gone) {
                 s.side.linkLived = s.node.wall();
                 s.side.heard = world.now();
-            } else if (world.chance(0.2) || world.now() - s.side.heard >= SILENT) {
+            } else if (world.chance(0.2) || world.now() - s.side.heard >= Timings.REPLICA_TIMEOUT.toMillis()) {
                 if (s.side.sync == Sync.REPLICATING) {
                     s.side.is(Sync.LOST, s.side.linkLived);
                 }

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import sfo.agent.rules.backup.BackupParts;
@@ -20,20 +21,24 @@ import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.group.GroupViews;
-import sfo.agent.rules.member.Assessment;
 import sfo.agent.rules.member.Decision;
-import sfo.agent.rules.member.HandOver;
-import sfo.agent.rules.member.Input;
-import sfo.agent.rules.member.Member;
-import sfo.agent.rules.member.MemberEffect;
-import sfo.agent.rules.member.MemberRules;
 import sfo.agent.rules.member.Memory;
-import sfo.agent.rules.member.Moment;
-import sfo.agent.rules.member.Operation;
-import sfo.agent.rules.member.OperatorRequest;
-import sfo.agent.rules.member.ReplicationEnds;
+import sfo.agent.rules.member.change.ChangeState;
+import sfo.agent.rules.member.core.Assessment;
+import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.Member;
+import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.core.Moment;
+import sfo.agent.rules.member.core.Operation;
+import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.failover.FailoverState;
+import sfo.agent.rules.member.handover.GiverMemory;
+import sfo.agent.rules.member.handover.GiverState;
+import sfo.agent.rules.member.lease.LeaseMemory;
+import sfo.agent.rules.member.replication.ReplicaMemory;
 import sfo.agent.rules.readiness.LivenessRules.Heard;
 import sfo.agent.rules.readiness.LivenessRules.Probe;
+import sfo.agent.rules.readiness.LossTimes;
 import sfo.agent.rules.readiness.ReadinessRules;
 import sfo.agent.rules.saga.Planner;
 import sfo.agent.rules.saga.SagaDecision;
@@ -53,6 +58,7 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.Timings;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.plan.Facts;
@@ -72,15 +78,16 @@ enum Mutation {
                 Optional<Claim> claim = decision.memory()
                         .operation()
                         .map(Operation::stage)
-                        .filter(Operation.Stage.Voting.class::isInstance)
-                        .map(Operation.Stage.Voting.class::cast)
+                        .filter(FailoverState.Voting.class::isInstance)
+                        .map(FailoverState.Voting.class::cast)
                         // a word of the dead one would be a sign of life
-                        .filter(stage -> !stage.assessment().from().equals(other))
-                        .map(Operation.Stage.Voting::claim);
+                        .filter(stage -> !stage.takeover().assessment().from().equals(other))
+                        .map(stage -> stage.ballot().claim());
                 if (claim.isPresent()) {
                     GroupMessage yes = new GroupMessage.Acknowledge(other, me.group(), claim.get(), claim.get());
                     GroupState stored = after(state, decision.events());
-                    decision = then(decision, super.member(me, stored, decision.memory(), now, new Input.Heard(yes)));
+                    decision =
+                            then(decision, super.member(me, stored, decision.memory(), now, new Input.Received(yes)));
                 }
             }
             return decision;
@@ -96,7 +103,7 @@ enum Mutation {
                             ? new GroupEvent.ClaimKnown(e.ordinal(), state.claim(), "skipped", now.wall())
                             : e)
                     .toList();
-            return new Decision(d.memory(), events, d.acts());
+            return new Decision(d.memory(), events, d.effects());
         }
     }),
     /** takes what the cluster calls unreachable for dead */
@@ -193,8 +200,8 @@ enum Mutation {
                 return decision;
             }
             OperatorRequest resume = new OperatorRequest.Resume(new Operator(0, "agent", ""));
-            Decision begun = super.member(me, state, decision.memory(), now, new Input.Wanted("boot", resume));
-            Decision resumed = super.member(me, state, begun.memory(), now, new Input.Claims("boot", Map.of()));
+            Decision begun = super.member(me, state, decision.memory(), now, new Input.Request("boot", resume));
+            Decision resumed = super.member(me, state, begun.memory(), now, new Input.PeerClaims("boot", Map.of()));
             return then(decision, resumed);
         }
     }),
@@ -203,9 +210,9 @@ enum Mutation {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Input blind = input instanceof Input.Mirrors m ? new Input.Mirrors(replicating(m.states())) : input;
-            if (input instanceof Input.Heard h && h.message() instanceof Beat b) {
+            if (input instanceof Input.Received h && h.message() instanceof Beat b) {
                 List<MirrorState> same = b.serving() ? b.mirrors() : replicating(b.mirrors());
-                blind = new Input.Heard(saying(b, same, b.heard()));
+                blind = new Input.Received(saying(b, same, b.heard()));
             }
             return super.member(me, state, memory, now, blind);
         }
@@ -242,7 +249,7 @@ enum Mutation {
                 events.add(
                         back ? new GroupEvent.ClaimKnown(event.ordinal(), state.claim(), "stands", now.wall()) : event);
             }
-            return new Decision(d.memory(), events, d.acts());
+            return new Decision(d.memory(), events, d.effects());
         }
     }),
     /** takes a failover that died as its address opened for one to which no client ever wrote */
@@ -280,7 +287,7 @@ enum Mutation {
     RESOLVE_A_TIE(new Core() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
-            if (input instanceof Input.Heard h
+            if (input instanceof Input.Received h
                     && h.message() instanceof Beat b
                     && b.claim().conflictsWith(state.claim())
                     && b.claim().compareTo(state.claim()) > 0) {
@@ -300,11 +307,19 @@ enum Mutation {
     TAKE_BACK_TOO_SOON(new Core() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
-            Optional<HandOver.Giving> given = memory.handOver().giving().filter(HandOver.Giving::permitted);
-            return input instanceof Input.Tick && given.isPresent()
-                    ? super.member(
-                            me, state, memory, now, new Input.Proved(given.get().claim(), true))
-                    : super.member(me, state, memory, now, input);
+            if (!(input instanceof Input.Tick && memory.giver().state() instanceof GiverState.Permitted permitted)) {
+                return super.member(me, state, memory, now, input);
+            }
+            GiverState expired =
+                    new GiverState.Expired(permitted.offer(), permitted.deadline(), Set.of(), false, false);
+            GiverMemory giver = new GiverMemory(
+                    expired, memory.giver().resendAt(), memory.giver().backupDueAt());
+            return super.member(
+                    me,
+                    state,
+                    with(memory, memory.replicas(), memory.lease(), giver, memory.operation()),
+                    now,
+                    new Input.ReceiverProbed(permitted.offer().claim(), true));
         }
     }),
     /** acknowledges whatever claim is proposed, however low */
@@ -312,7 +327,7 @@ enum Mutation {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Decision d = super.member(me, state, memory, now, input);
-            List<MemberEffect> acts = d.acts().stream()
+            List<MemberEffect> acts = d.effects().stream()
                     .map(act -> act instanceof MemberEffect.Send s && s.message() instanceof GroupMessage.Acknowledge a
                             ? new MemberEffect.Send(
                                     s.to(),
@@ -332,7 +347,7 @@ enum Mutation {
             if (!serves || !(input instanceof Input.Tick)) {
                 return d;
             }
-            List<MemberEffect> acts = new ArrayList<>(d.acts());
+            List<MemberEffect> acts = new ArrayList<>(d.effects());
             acts.add(new MemberEffect.PassUntil(state.definition().get(), now.nanos() + 5_000_000_000L));
             return new Decision(d.memory(), d.events(), acts);
         }
@@ -341,9 +356,9 @@ enum Mutation {
     VOTE_AGAINST_ONE_THAT_IS_HEARD(new Core() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
-            Map<String, Long> earlier = new HashMap<>(memory.holdersHeard());
-            if (input instanceof Input.Heard h && h.message() instanceof GroupMessage.Propose) {
-                earlier.replaceAll((holder, heard) -> heard - MemberRules.SILENT.toNanos());
+            Map<String, Long> earlier = new HashMap<>(memory.lease().activeHeardAt());
+            if (input instanceof Input.Received h && h.message() instanceof GroupMessage.Propose) {
+                earlier.replaceAll((holder, heard) -> heard - Timings.SILENT.toNanos());
             }
             return super.member(me, state, holdersHeard(memory, earlier), now, input);
         }
@@ -353,10 +368,10 @@ enum Mutation {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Input alone = input;
-            if (input instanceof Input.Heard h && h.message() instanceof Beat b) {
+            if (input instanceof Input.Received h && h.message() instanceof Beat b) {
                 Map<String, String> ofThis = new HashMap<>(b.heard());
                 ofThis.keySet().retainAll(List.of(me.self()));
-                alone = new Input.Heard(saying(b, b.mirrors(), ofThis));
+                alone = new Input.Received(saying(b, b.mirrors(), ofThis));
             }
             return super.member(me, state, memory, now, alone);
         }
@@ -384,7 +399,7 @@ enum Mutation {
                             d.events().stream()
                                     .filter(e -> !(e instanceof GroupEvent.OperationReopened))
                                     .toList(),
-                            d.acts().stream().filter(releases.negate()).toList())
+                            d.effects().stream().filter(releases.negate()).toList())
                     : d;
         }
     }),
@@ -399,7 +414,7 @@ enum Mutation {
                             ? new GroupEvent.Defined(g.ordinal(), g.definition().above(state.version()), g.at())
                             : e)
                     .toList();
-            return new Decision(d.memory(), events, d.acts());
+            return new Decision(d.memory(), events, d.effects());
         }
     }),
     /** acknowledges a claim that it has only heard of, as one for which it voted: the lease confirmed by it may run still */
@@ -408,7 +423,7 @@ enum Mutation {
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Decision d = super.member(me, state, memory, now, input);
             Claim known = after(state, d.events()).claim();
-            List<MemberEffect> acts = d.acts().stream()
+            List<MemberEffect> acts = d.effects().stream()
                     .map(act -> act instanceof MemberEffect.Send s
                                     && s.message() instanceof GroupMessage.Acknowledge a
                                     && a.proposed().equals(known)
@@ -429,7 +444,7 @@ enum Mutation {
                             ? new GroupEvent.CaughtUp(a.ordinal(), "as if it had", a.at())
                             : e)
                     .toList();
-            return new Decision(d.memory(), events, d.acts());
+            return new Decision(d.memory(), events, d.effects());
         }
     }),
     /** who votes, who may serve, and the lease, change as soon as the holder knows of it: the former ones have no say */
@@ -446,7 +461,7 @@ enum Mutation {
                                     g.at())
                             : e)
                     .toList();
-            return new Decision(d.memory(), events, d.acts());
+            return new Decision(d.memory(), events, d.effects());
         }
     }),
     /** keeps and uses a config backup whatever checksum and signature say */
@@ -492,14 +507,14 @@ enum Mutation {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             boolean failsOver = input instanceof Input.Assessed
-                    || (input instanceof Input.Wanted w && w.what() instanceof OperatorRequest.Failover);
+                    || (input instanceof Input.Request w && w.request() instanceof OperatorRequest.Failover);
             UnaryOperator<GroupDefinition> standby =
                     d -> d.withReplicas(List.of(state.claim().appliance(), me.self()))
                             .above(d.version() - 1);
             Input trusting = input instanceof Input.Assessed a
                     ? new Input.Assessed(
-                            a.wish(),
-                            a.what(),
+                            a.requestId(),
+                            a.request(),
                             a.assessment()
                                     .map(it -> new Assessment(
                                             standby.apply(it.group()), it.from(), it.reasons(), it.dossier())),
@@ -516,14 +531,14 @@ enum Mutation {
             Decision d = super.member(me, state, memory, now, input);
             boolean announces = d.memory()
                     .operation()
-                    .filter(o -> o.stage() instanceof Operation.Stage.Announcing)
+                    .filter(o -> o.stage() instanceof ChangeState.Announcing)
                     .isPresent();
             return then(
                     d,
                     new Decision(
                             d.memory(),
                             List.of(),
-                            memory.mirrors().stream()
+                            memory.replicas().states().stream()
                                     .filter(mirror -> announces)
                                     .<MemberEffect>map(mirror -> new MemberEffect.DropMirror(
                                             state.definition()
@@ -572,18 +587,20 @@ enum Mutation {
     AUTOMATE_AFTER_A_SLOW_FENCE(World.FIRST_AUTOMATIC, new Core() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
-            boolean vote = input instanceof Input.Heard heard && heard.message() instanceof GroupMessage.Acknowledge;
+            boolean vote = input instanceof Input.Received heard && heard.message() instanceof GroupMessage.Acknowledge;
             Optional<Operation> early = memory.operation()
-                    .map(o -> vote && o.stage() instanceof Operation.Stage.Voting
+                    .map(o -> vote && o.stage() instanceof FailoverState.Voting
                             ? new Operation(
-                                    o.wish(),
-                                    o.what(),
-                                    o.began(),
-                                    o.beganAt().minusNanos(o.asks() - o.began()),
+                                    o.requestId(),
+                                    o.request(),
+                                    o.startedAt(),
+                                    o.startedAt(),
+                                    o.waitingSinceWall().minusNanos(o.waitingSince() - o.startedAt()),
                                     o.saga(),
                                     o.stage())
                             : o);
-            return super.member(me, state, with(memory, memory.holdersHeard(), early), now, input);
+            return super.member(
+                    me, state, with(memory, memory.replicas(), memory.lease(), memory.giver(), early), now, input);
         }
     }),
     /** fails over automatically during maintenance */
@@ -653,7 +670,11 @@ enum Mutation {
     TRUST_A_CLOCK_THAT_WAS_SET_BACK(World.FIRST_AUTOMATIC, new Core() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
-            Memory forgetful = with(memory, memory.holdersHeard(), memory.operation(), new ReplicationEnds(Map.of()));
+            ReplicaMemory undated = new ReplicaMemory(
+                    memory.replicas().states(),
+                    LossTimes.NONE,
+                    memory.replicas().stopping());
+            Memory forgetful = with(memory, undated, memory.lease(), memory.giver(), memory.operation());
             return super.member(me, state, forgetful, now, input);
         }
     }),
@@ -661,7 +682,7 @@ enum Mutation {
     TAKE_BACK_DESPITE_A_LOST_MIRROR(World.FIRST_INTERRUPTED, new Core() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
-            Memory seen = input instanceof Input.Proved
+            Memory seen = input instanceof Input.ReceiverProbed
                     ? super.member(me, state, memory, now, new Input.Mirrors(List.of()))
                             .memory()
                     : memory;
@@ -746,38 +767,16 @@ enum Mutation {
                 s.destroyed());
     }
 
-    private static Memory holdersHeard(Memory memory, Map<String, Long> heard) {
-        return with(memory, heard, memory.operation());
-    }
-
-    private static Memory with(Memory memory, Map<String, Long> heard, Optional<Operation> operation) {
-        return with(memory, heard, operation, memory.replicationEnds());
+    private static Memory holdersHeard(Memory m, Map<String, Long> heard) {
+        LeaseMemory lease =
+                new LeaseMemory(heard, m.lease().passUntil(), m.lease().permitUntil());
+        return with(m, m.replicas(), lease, m.giver(), m.operation());
     }
 
     private static Memory with(
-            Memory memory, Map<String, Long> heard, Optional<Operation> operation, ReplicationEnds ends) {
+            Memory m, ReplicaMemory replicas, LeaseMemory lease, GiverMemory giver, Optional<Operation> operation) {
         return new Memory(
-                memory.beats(),
-                memory.marks(),
-                memory.lastSigns(),
-                memory.told(),
-                memory.clients(),
-                memory.said(),
-                memory.mirrors(),
-                ends,
-                memory.handOver(),
-                operation,
-                memory.idleSince(),
-                memory.resumeAfter(),
-                memory.resumesFailed(),
-                memory.resumeFailure(),
-                memory.givenUntil(),
-                heard,
-                memory.passUntil(),
-                memory.lookAfter(),
-                memory.broken(),
-                memory.ending(),
-                memory.termsSince());
+                m.liveness(), replicas, lease, m.monitor(), m.resume(), giver, m.receiver(), m.definedAt(), operation);
     }
 
     private static List<String> others(Member me, GroupState state) {
@@ -801,8 +800,8 @@ enum Mutation {
 
     /** Of two decisions in a row. */
     private static Decision then(Decision first, Decision second) {
-        List<MemberEffect> acts = new ArrayList<>(first.acts());
-        acts.addAll(second.acts());
+        List<MemberEffect> acts = new ArrayList<>(first.effects());
+        acts.addAll(second.effects());
         List<GroupEvent> events = new ArrayList<>(first.events());
         events.addAll(second.events());
         return new Decision(second.memory(), events, acts);

@@ -18,15 +18,15 @@ import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.group.LeaseRules;
 import sfo.agent.rules.member.Decision;
-import sfo.agent.rules.member.Input;
-import sfo.agent.rules.member.Member;
-import sfo.agent.rules.member.MemberEffect;
-import sfo.agent.rules.member.MemberRules;
 import sfo.agent.rules.member.Memory;
-import sfo.agent.rules.member.Moment;
-import sfo.agent.rules.member.OperatorRequest;
+import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.Member;
+import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.core.Moment;
+import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.readiness.LivenessRules;
 import sfo.agent.rules.readiness.PeerResponse;
+import sfo.agent.rules.readiness.Verdict;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.agent.rules.saga.SagaRequest;
 import sfo.agent.rules.saga.SagaState;
@@ -191,14 +191,16 @@ final class Part {
 
     /** On any channel. */
     Optional<PeerResponse> lastSign(String appliance) {
-        return PeerResponse.last(
-                Stream.of(memory.lastSigns().get(appliance), node.seen().get(appliance))
-                        .flatMap(Stream::ofNullable));
+        return PeerResponse.last(Stream.of(
+                        memory.liveness().responses().get(appliance),
+                        node.seen().get(appliance))
+                .flatMap(Stream::ofNullable));
     }
 
     /** What other members tell of it. */
     List<EvidenceView> told(String appliance) {
-        Optional<PeerResponse> told = Optional.ofNullable(memory.told().get(appliance));
+        Optional<PeerResponse> told =
+                Optional.ofNullable(memory.liveness().relayed().get(appliance));
         return LivenessRules.withTold(List.of(), told, lastSign(appliance), node.nanos());
     }
 
@@ -240,16 +242,16 @@ final class Part {
                 .filter(e -> e.outcome() == SagaEvent.Outcome.NEEDS_ATTENTION)
                 .isPresent();
         boolean alone = standing() == Standing.UNCONFIRMED
-                && memory.beats().values().stream().anyMatch(beat -> !GroupRules.hasNothingAlone(beat));
+                && memory.liveness().heartbeats().values().stream().anyMatch(beat -> !GroupRules.hasNothingAlone(beat));
         // a volume that met an offer of which the lost journal knows nothing
         boolean forgot = standing() == Standing.UNCONFIRMED
                 && state.abstained().isPresent()
-                && !memory.resumeFailure().isEmpty();
+                && !memory.resume().lastFailure().isEmpty();
         return stuck
                 || forgot
                 || alone
                 || state.conflict().isPresent()
-                || memory.handOver().unknown();
+                || memory.giver().undecided().isPresent();
     }
 
     // --- what befalls its appliance
@@ -327,7 +329,7 @@ final class Part {
             drills.tick(new GroupViews.Known(
                     state,
                     standing(),
-                    memory.mirrors(),
+                    memory.replicas().states(),
                     List.of(),
                     List.of(),
                     Optional.empty(),
@@ -350,14 +352,14 @@ final class Part {
     private void pump() {
         while (node.answers() && !storing && !inbox.isEmpty()) {
             Input input = inbox.poll();
-            if (input instanceof Input.Heard heard) {
+            if (input instanceof Input.Received heard) {
                 hears(heard.message().from());
             }
             Moment moment = new Moment(node.wall(), node.nanos(), world.freshId(), node.seen(), node.storable());
             Decision decision = world.core.member(me, state, memory, moment, input);
             memory = decision.memory();
             if (decision.events().isEmpty()) {
-                decision.acts().forEach(this::carryOut);
+                decision.effects().forEach(this::carryOut);
             } else {
                 store(decision);
             }
@@ -369,7 +371,7 @@ final class Part {
         unstored = decision.events();
         checkTie(unstored);
         if (!world.core.storesFirst()) {
-            decision.acts().forEach(this::carryOut);
+            decision.effects().forEach(this::carryOut);
         }
         node.later(1 + world.dice(world.chance(0.02) ? 800 : 8), () -> {
             if (!node.stores()) {
@@ -395,7 +397,7 @@ final class Part {
                 }
             }
             if (world.core.storesFirst()) {
-                decision.acts().forEach(this::carryOut);
+                decision.effects().forEach(this::carryOut);
             }
             pump();
         });
@@ -422,7 +424,7 @@ final class Part {
         state = stored;
         node.later(200 + world.dice(2_000), () -> {
             storing = false;
-            MemberRules.unsaid(me, lost).forEach(this::carryOut);
+            lost.repliesIfLost(me.group()).forEach(this::carryOut);
             inbox.addFirst(new Input.JournalRead());
             pump();
         });
@@ -449,17 +451,17 @@ final class Part {
     }
 
     private void carryOut(MemberEffect act) {
-        if (act instanceof MemberEffect.TellStanding) {
+        if (act instanceof MemberEffect.PublishStanding) {
             tellHolding();
         } else if (act instanceof MemberEffect.Send a) {
             send(a.to(), a.message());
         } else if (act instanceof MemberEffect.Reply a) {
-            replied(a.wish(), a.answer());
+            replied(a.requestId(), a.answer());
         } else if (act instanceof MemberEffect.Saga a) {
             order(a.saga(), a.order());
         } else if (act instanceof MemberEffect.Assess a) {
             new Proof(this).assess(a);
-        } else if (act instanceof MemberEffect.Prove a) {
+        } else if (act instanceof MemberEffect.ProbeReceiver a) {
             Proof proof = new Proof(this);
             proof.prove(group.on(a.appliance()), dossier -> {
                 Part other = group.on(a.appliance());
@@ -468,22 +470,21 @@ final class Part {
                     group.excuse(
                             name + " takes its permit back from " + a.appliance() + ", cut apart on every channel");
                 }
-                take(new Input.Proved(a.permit(), dossier.verdict().equals("DEAD")));
+                take(new Input.ReceiverProbed(a.permit(), Verdict.DEAD.isOf(dossier)));
             });
-        } else if (act instanceof MemberEffect.ExpectWord a) {
+        } else if (act instanceof MemberEffect.ExpectHeartbeat a) {
             long mine = ++words;
             node.later(a.millis(), () -> {
                 if (mine == words) {
-                    take(new Input.NoWord(a.appliance()));
+                    take(new Input.HeartbeatMissed(a.appliance()));
                 }
             });
-        } else if (act instanceof MemberEffect.LookAt a) {
+        } else if (act instanceof MemberEffect.Probe a) {
             Instant began = node.wall();
             new Proof(this)
                     .prove(
                             group.on(a.appliance()),
-                            dossier -> take(new Input.LookedAt(
-                                    a.appliance(), dossier.verdict().equals("DEAD"), began)));
+                            dossier -> take(new Input.Probed(a.appliance(), Verdict.DEAD.isOf(dossier), began)));
         } else if (act instanceof MemberEffect.OpenTargets a) {
             node.later(
                     10 + world.dice(300),
@@ -495,7 +496,7 @@ final class Part {
                                     .toList(),
                             group.hasVolume() ? group.mirror.offer(this, a.offer()) : "")));
         } else if (act instanceof MemberEffect.InspectMounts a) {
-            node.later(1 + world.dice(200), () -> take(new Input.MountsInspected(a.wish(), List.of())));
+            node.later(1 + world.dice(200), () -> take(new Input.MountsInspected(a.requestId(), List.of())));
         } else if (act instanceof MemberEffect.AskClaims a) {
             askClaims(a);
         } else if (act instanceof MemberEffect.SayHello) {
@@ -505,8 +506,8 @@ final class Part {
                     () -> group.parts()
                             .filter(other -> other != this && hellosReach(other))
                             .forEach(other -> take(new Input.Hello(other.name, other.state.claim()))));
-        } else if (act instanceof MemberEffect.AskSaga a) {
-            take(new Input.SagaIs(a.wish(), a.what(), a.saga(), sagaState(a.saga())));
+        } else if (act instanceof MemberEffect.ReadSaga a) {
+            take(new Input.SagaRead(a.requestId(), a.request(), a.saga(), sagaState(a.saga())));
         } else if (act instanceof MemberEffect.PassUntil a) {
             node.later(2 + world.dice(40), () -> {
                 long left = node.millisUntil(a.nanos());
@@ -524,11 +525,11 @@ final class Part {
             });
         } else if (act instanceof MemberEffect.AcceptLoss a) {
             acceptLoss = a.accepted();
-        } else if (act instanceof MemberEffect.KeepMirror a) {
-            if (!a.wanted()) {
+        } else if (act instanceof MemberEffect.SetMirroring a) {
+            if (!a.enabled()) {
                 group.mirror.end(this);
             }
-            node.later(5 + world.dice(40), () -> then(a.wish()));
+            node.later(5 + world.dice(40), () -> then(a.requestId()));
         }
     }
 
@@ -541,7 +542,7 @@ final class Part {
                 victim.powerCut();
                 world.later(5_000 + world.dice(20_000), victim::powerOn);
             }
-            take(new Input.Fenced(a.wish(), a.appliance(), off, ""));
+            take(new Input.Fenced(a.requestId(), a.appliance(), off, ""));
         });
     }
 
@@ -567,7 +568,7 @@ final class Part {
 
     private void send(String to, GroupMessage message) {
         Part other = group.on(to);
-        world.carry(node, other.node, () -> other.take(new Input.Heard(message)));
+        world.carry(node, other.node, () -> other.take(new Input.Received(message)));
     }
 
     private boolean hellosReach(Part other) {
@@ -591,7 +592,7 @@ final class Part {
                     group.excuse("resume on " + name + ", whatever silent " + other.name + " serves or knows");
                 }
             }
-            take(new Input.Claims(a.wish(), said));
+            take(new Input.PeerClaims(a.requestId(), said));
         });
     }
 
@@ -621,7 +622,7 @@ final class Part {
             wishes.put(id, wish);
             then.put(id, next);
             world.tell("operator on " + name + ": " + wish.word() + group.of() + words(wish));
-            take(new Input.Wanted(id, wish));
+            take(new Input.Request(id, wish));
         }
     }
 
@@ -644,7 +645,7 @@ final class Part {
     private void wantsMirror(boolean wanted, Runnable next) {
         String id = world.freshId();
         then.put(id, next);
-        take(new Input.MirrorWanted(id, group.definition().volumes().get(0), wanted));
+        take(new Input.MirrorRequest(id, group.definition().volumes().get(0), wanted));
     }
 
     private void then(String wish) {
@@ -766,7 +767,7 @@ final class Part {
     }
 
     private boolean puttingUpWithLoss() {
-        Optional<OperatorRequest> what = memory.operation().map(o -> o.what());
+        Optional<OperatorRequest> what = memory.operation().map(o -> o.request());
         return what.filter(w -> (w instanceof OperatorRequest.Failover f
                                 && (f.request().acceptLoss()
                                         || f.request().override().isPresent()))

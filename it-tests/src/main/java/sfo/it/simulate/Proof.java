@@ -9,14 +9,17 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import sfo.agent.rules.backup.BackupRules;
 import sfo.agent.rules.group.LeaseRules;
-import sfo.agent.rules.member.Assessment;
-import sfo.agent.rules.member.Input;
-import sfo.agent.rules.member.MemberEffect;
-import sfo.agent.rules.member.OperatorRequest;
+import sfo.agent.rules.member.core.Assessment;
+import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.readiness.Finding;
 import sfo.agent.rules.readiness.LivenessRules.Heard;
 import sfo.agent.rules.readiness.LivenessRules.Probe;
+import sfo.agent.rules.readiness.LossTimes;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.rules.readiness.ReadinessRules;
+import sfo.agent.rules.readiness.Verdict;
 import sfo.protocol.control.Views.DossierView;
 import sfo.protocol.control.Views.EvidenceView;
 import sfo.protocol.model.GroupDefinition;
@@ -72,12 +75,11 @@ final class Proof {
         witnessed.forEach((device, yes) ->
                 witnesses.add(new Probe("witness", Optional.of(device), true, yes ? Heard.ANSWER : Heard.NOTHING, "")));
         // As in the agent, what others tell does not count against a fence device's report.
-        List<EvidenceView> told =
-                evidence.stream().anyMatch(e -> e.finding().equals("OFF")) ? evidence : part.told(other.name);
+        List<EvidenceView> told = Finding.OFF.isIn(evidence) ? evidence : part.told(other.name);
         DossierView dossier = world.core.judge(other.name, told, probes, witnesses);
         boolean silent = answered.values().stream().noneMatch(yes -> yes);
         boolean proved = witnessed.values().stream().anyMatch(yes -> yes);
-        if (dossier.verdict().equals("DEAD") && silent && proved && other.node.power) {
+        if (Verdict.DEAD.isOf(dossier) && silent && proved && other.node.power) {
             apart = true;
         }
         return dossier;
@@ -91,8 +93,9 @@ final class Proof {
         evidence = a.evidence();
         Part from = part.group.on(a.from());
         Instant began = part.node.wall();
-        Runnable validate = () -> part.take(new Input.Assessed(a.wish(), a.what(), Optional.empty(), "no such wish"));
-        if (a.what() instanceof OperatorRequest.Failover f) {
+        Runnable validate =
+                () -> part.take(new Input.Assessed(a.requestId(), a.request(), Optional.empty(), "no such wish"));
+        if (a.request() instanceof OperatorRequest.Failover f) {
             prove(from, dossier -> {
                 boolean override = f.request().override().isPresent();
                 // of three and more an override is a minority's claim, too: another one may be served by another
@@ -103,14 +106,14 @@ final class Proof {
                     part.cutApartFrom(from);
                 }
                 Backups.Newest newest = world.whole
-                        ? part.node.backups.newestFor(from, part.claim(), a.given())
+                        ? part.node.backups.newestFor(from, part.claim(), a.justHandedOver())
                         : new Backups.Newest(Optional.empty(), Optional.empty());
                 GroupDefinition group = BackupRules.newer(a.known(), newest.inventory());
                 List<Reason> reasons = new ArrayList<>(ReadinessRules.dossier(a.known(), dossier, Map.of()));
                 reasons.addAll(readiness(a, group, newest.flaw(), dossier, began));
                 part.take(new Input.Assessed(
-                        a.wish(),
-                        a.what(),
+                        a.requestId(),
+                        a.request(),
                         Optional.of(new Assessment(group, a.from(), reasons, Optional.of(dossier))),
                         ""));
             });
@@ -129,14 +132,14 @@ final class Proof {
                 : Map.of();
         Optional<Instant> death = a.death()
                 .or(() -> Optional.of(began)
-                        .filter(at ->
-                                dossier.verdict().equals("DEAD") && ReadinessRules.isDatable(at, mirrors.values())));
+                        .filter(at -> Verdict.DEAD.isOf(dossier)
+                                && LossTimes.areTrustworthy(mirrors.values(), at, part.node.wall())));
         return world.core.readiness(new ReadinessRules.Input(
                 group,
                 part.name,
                 a.from(),
                 mirrors,
-                a.said(),
+                a.reported(),
                 part.lastSign(a.from()).map(PeerResponse::at),
                 death,
                 flaw,

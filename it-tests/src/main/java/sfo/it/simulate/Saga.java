@@ -9,7 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import sfo.agent.rules.member.Input;
+import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.saga.AdjustResult;
 import sfo.agent.rules.saga.Adjustment;
 import sfo.agent.rules.saga.InterfaceRestart;
 import sfo.agent.rules.saga.RepairRules;
@@ -172,15 +173,11 @@ final class Saga {
     private void adjusted(Plan from, Plan to) {
         change(from, to, error -> {
             if (error.isEmpty()) {
-                take(new SagaInput.AdjustOver(""));
+                take(new SagaInput.AdjustOver(AdjustResult.APPLIED));
             } else {
-                change(to, from, again -> take(new SagaInput.AdjustOver(error + rollback(again))));
+                change(to, from, again -> take(new SagaInput.AdjustOver(AdjustResult.afterRollback(error, again))));
             }
         });
-    }
-
-    private static String rollback(String error) {
-        return error.isEmpty() ? "" : InterfaceRestart.ROLLBACK_FAILED + error;
     }
 
     /** As the agent's periodic probe, for the interface only: repairs it, and then reports the state. */
@@ -233,7 +230,7 @@ final class Saga {
             boolean anothers = released || !state.isOf(part.node.boot());
             SagaDecision decision = part.world.core.saga(state, input, mayOpen(), anothers, part.node.wall());
             if (decision.events().isEmpty()) {
-                decision.acts().forEach(this::carryOut);
+                decision.effects().forEach(this::carryOut);
             } else {
                 store(decision);
             }
@@ -250,7 +247,7 @@ final class Saga {
         boolean first = part.world.core.storesFirst();
         if (!first) {
             state = decision.state();
-            decision.acts().forEach(this::carryOut);
+            decision.effects().forEach(this::carryOut);
         }
         part.node.later(1 + part.world.dice(part.world.chance(0.02) ? 500 : 6), () -> {
             if (!part.node.stores()) {
@@ -273,7 +270,7 @@ final class Saga {
                 }
             }
             if (first) {
-                decision.acts().forEach(this::carryOut);
+                decision.effects().forEach(this::carryOut);
             }
             pump();
         });
@@ -323,9 +320,9 @@ final class Saga {
             change(
                     state.adjusting().orElseThrow().plan(),
                     state.plan(),
-                    error -> take(new SagaInput.AdjustOver(a.why() + rollback(error))));
+                    error -> take(new SagaInput.AdjustOver(AdjustResult.afterRollback(a.why(), error))));
         } else if (act instanceof SagaEffect.TellAdjusted a) {
-            asked.ifPresent(order -> part.take(new Input.SagaAdjusted(id, order.id(), a.error())));
+            asked.ifPresent(order -> part.take(new Input.SagaAdjusted(id, order.id(), a.result())));
             asked = Optional.empty();
         } else if (act instanceof SagaEffect.TellReleased) {
             part.take(new Input.SagaWantsHandOver(id, state));

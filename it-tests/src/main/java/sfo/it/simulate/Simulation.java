@@ -10,7 +10,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 import sfo.agent.rules.definition.GrowthRules;
 import sfo.agent.rules.definition.InterfaceRules;
-import sfo.agent.rules.member.OperatorRequest;
+import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.Cidr;

@@ -6,11 +6,11 @@ import java.util.Objects;
 import java.util.stream.LongStream;
 import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.member.Decision;
-import sfo.agent.rules.member.Input;
-import sfo.agent.rules.member.Member;
-import sfo.agent.rules.member.MemberEffect;
 import sfo.agent.rules.member.Memory;
-import sfo.agent.rules.member.Moment;
+import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.Member;
+import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.core.Moment;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Reason;
@@ -50,7 +50,7 @@ final class Trace extends Core {
             }
         }
         unordered.stream().sorted().forEach(event -> add(me, now, event));
-        for (MemberEffect effect : decision.acts()) {
+        for (MemberEffect effect : decision.effects()) {
             if (effect instanceof MemberEffect.Send send) {
                 add(me, now, List.of(send.to(), digestOf(send.message())));
             } else if (effect instanceof MemberEffect.Reply reply) {

@@ -16,13 +16,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.agent.rules.group.GroupState;
-import sfo.agent.rules.member.Assessment;
 import sfo.agent.rules.member.Decision;
-import sfo.agent.rules.member.Input;
-import sfo.agent.rules.member.Member;
-import sfo.agent.rules.member.MemberEffect;
 import sfo.agent.rules.member.Memory;
-import sfo.agent.rules.member.Moment;
+import sfo.agent.rules.member.core.Assessment;
+import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.Member;
+import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.core.Moment;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Terms;
@@ -316,7 +316,7 @@ class SimulationTest {
                 return new Decision(
                         d.memory(),
                         d.events(),
-                        d.acts().stream()
+                        d.effects().stream()
                                 .filter(act -> !(act instanceof MemberEffect.Send s
                                         && s.message() instanceof GroupMessage.AskPermit ask
                                         && ask.claim().equals(state.claim())))
@@ -372,7 +372,7 @@ class SimulationTest {
                 List<GroupEvent> events = new ArrayList<>(d.events());
                 long last = events.get(events.size() - 1).ordinal();
                 events.add(new GroupEvent.CaughtUp(last + 1, "at once", now.wall()));
-                return new Decision(d.memory(), events, d.acts());
+                return new Decision(d.memory(), events, d.effects());
             }
         };
         // b takes over from a with c's vote; then a and c, which has forgotten that, meet without b
@@ -406,7 +406,7 @@ class SimulationTest {
                         state,
                         memory,
                         now,
-                        new Input.Assessed(a.wish(), a.what(), Optional.of(without), a.error()));
+                        new Input.Assessed(a.requestId(), a.request(), Optional.of(without), a.error()));
             }
         };
         List<Action> story = List.of(
@@ -424,16 +424,16 @@ class SimulationTest {
             @Override
             Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
                 Decision once = super.member(me, state, memory, now, input);
-                boolean votes = input instanceof Input.Heard h
+                boolean votes = input instanceof Input.Received h
                         && h.message() instanceof GroupMessage.Acknowledge a
                         && a.from().equals("e")
                         && a.highest().equals(a.proposed());
                 if (!votes || !once.events().isEmpty()) {
                     return once;
                 }
-                GroupMessage.Acknowledge vote = (GroupMessage.Acknowledge) ((Input.Heard) input).message();
+                GroupMessage.Acknowledge vote = (GroupMessage.Acknowledge) ((Input.Received) input).message();
                 GroupMessage again = new GroupMessage.Acknowledge("d", vote.group(), vote.proposed(), vote.highest());
-                return super.member(me, state, once.memory(), now, new Input.Heard(again));
+                return super.member(me, state, once.memory(), now, new Input.Received(again));
             }
         };
         List<Action> story = List.of(

@@ -13,6 +13,7 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Resource;
 
@@ -86,11 +87,8 @@ public interface Host {
     /** What would keep the group's systemd units from starting on this host. */
     default List<Reason> probeUnits(GroupDefinition group, Call call) throws HostException {
         return group.units().stream()
-                .map(unit -> new Reason(
-                        "UNIT-UNUSABLE",
-                        Reason.Weight.BLOCKS,
-                        "this host cannot run systemd units such as " + unit,
-                        "use appliances that run systemd"))
+                .map(unit -> ReasonCode.UNIT_UNUSABLE.blocks(
+                        "this host cannot run systemd units such as " + unit, "use appliances that run systemd"))
                 .toList();
     }
 

@@ -70,9 +70,7 @@ public final class ReservationFindings {
     }
 
     private static Reason warning(IscsiTarget target, boolean kernel) {
-        return new Reason(
-                ReasonCode.RESERVATIONS_NOT_KEPT.code(),
-                Reason.Weight.WARNS,
+        return ReasonCode.RESERVATIONS_NOT_KEPT.warns(
                 "Initiators have registered for persistent reservations on target " + target.name() + ", which "
                         + (kernel ? "an earlier release started" : "tgt serves")
                         + ". A move or a failover drops the reservations, so a fenced initiator can write again.",

@@ -20,6 +20,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ResourceNames;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Resource;
@@ -125,16 +126,15 @@ final class OfflineResources {
         }
         withheld.forEach(name -> faults.putIfAbsent(name, "the fault is repaired and service is about to resume"));
         return faults.entrySet().stream()
-                .map(
-                        fault -> new Reason(
-                                "RESOURCE-OFFLINE",
-                                Reason.Weight.WARNS,
+                .map(fault -> ReasonCode.RESOURCE_OFFLINE
+                        .warns(
                                 fault.getKey()
                                         + (withheld.contains(fault.getKey())
                                                 ? " is offline: "
                                                 : " is broken, and a failover would leave it offline: ")
                                         + fault.getValue(),
-                                "repair it on the active appliance, which then serves it automatically, or remove it from the group"))
+                                "repair it on the active appliance, which then serves it automatically, or remove it from the group")
+                        .about(fault.getKey()))
                 .toList();
     }
 }

@@ -19,6 +19,7 @@ import sfo.ops.volume.fs.FileSystemGrowth;
 import sfo.ops.volume.qemu.QemuGrowth;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 
@@ -85,9 +86,7 @@ final class VolumeGrowth implements Growth {
 
     List<Reason> findings(String group, Volume volume) {
         return failure(group, volume).stream()
-                .map(why -> new Reason(
-                        "GROWTH-UNFINISHED",
-                        Reason.Weight.WARNS,
+                .map(why -> ReasonCode.GROWTH_UNFINISHED.warns(
                         "volume " + volume.name() + " has not finished growing: " + why,
                         "fix the cause; the agent retries by itself"))
                 .toList();

@@ -14,6 +14,7 @@ import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Nic;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.plan.Resource;
 
 /** Everything of this package for one host. Closing it ends what it still announces; what is served stays. */
@@ -84,17 +85,13 @@ public final class Network implements AutoCloseable {
                     : linkWatch.links(call).stream()
                             .anyMatch(link -> link.name().equals(nic.device()) && link.carrier());
             if (!alive) {
-                found.add(new Reason(
-                        "NOT-SERVED",
-                        Reason.Weight.WARNS,
+                found.add(ReasonCode.NOT_SERVED.warns(
                         "clients cannot reach " + slot.slot() + ": NIC " + nic.device() + " of " + appliance
                                 + " is missing or has no carrier",
                         "bring the NIC up; the interface is then restored automatically"));
             } else {
                 open.hostLinkFault(group.name(), slot.slot())
-                        .ifPresent(fault -> found.add(new Reason(
-                                "NOT-SERVED",
-                                Reason.Weight.WARNS,
+                        .ifPresent(fault -> found.add(ReasonCode.NOT_SERVED.warns(
                                 "clients on " + appliance + " itself cannot reach " + slot.slot() + ": " + fault,
                                 "correct this on " + appliance
                                         + "; the agent retries. Other clients are not affected")));

@@ -14,6 +14,7 @@ import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Tools;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ResourceNames;
 import sfo.protocol.model.ShellWord;
 import sfo.protocol.plan.Facts;
@@ -102,8 +103,7 @@ public final class UnitAdapter implements Adapter<SystemdUnit> {
     }
 
     private Optional<Reason> unusable(String unit, String why, String remedy) {
-        return Optional.of(new Reason(
-                "UNIT-UNUSABLE", Reason.Weight.BLOCKS, "unit " + unit + " on " + appliance + " " + why, remedy));
+        return Optional.of(ReasonCode.UNIT_UNUSABLE.blocks("unit " + unit + " on " + appliance + " " + why, remedy));
     }
 
     /** A finding if the unit of a group that is served here is not running. */
@@ -111,11 +111,11 @@ public final class UnitAdapter implements Adapter<SystemdUnit> {
         SystemdUnit resource = new SystemdUnit(group, unit);
         return holds(resource, inspect(resource, call))
                 ? Optional.empty()
-                : Optional.of(new Reason(
-                        "RESOURCE-OFFLINE",
-                        Reason.Weight.WARNS,
-                        ResourceNames.unit(unit) + " is not running; the agent restarts it",
-                        "for the cause, run: journalctl -u " + ShellWord.of(unit)));
+                : Optional.of(ReasonCode.RESOURCE_OFFLINE
+                        .warns(
+                                ResourceNames.unit(unit) + " is not running; the agent restarts it",
+                                "for the cause, run: journalctl -u " + ShellWord.of(unit))
+                        .about(ResourceNames.unit(unit)));
     }
 
     @Override

@@ -35,9 +35,7 @@ public final class ServerFindings {
         boolean unsynced = isUnsynced(smb)
                 || (!group.byKernel().contains(KernelServer.NFS) && isUnsynced(servers.server(group.name(), "nfs")));
         if (unsynced && !group.serverSettings().relaxed()) {
-            found.add(new Reason(
-                    ReasonCode.CHANGES_NOT_DURABLE.code(),
-                    Reason.Weight.WARNS,
+            found.add(ReasonCode.CHANGES_NOT_DURABLE.warns(
                     "An earlier release started the servers of group " + group.name()
                             + ". A power cut can lose acknowledged changes, such as a rename.",
                     "to restart them, run on the active appliance: sfo group set " + group.name()
@@ -45,9 +43,7 @@ public final class ServerFindings {
         }
         int open = openFiles(smb, mounts);
         if (open > 0) {
-            found.add(new Reason(
-                    ReasonCode.SMB_FILES_OPEN.code(),
-                    Reason.Weight.WARNS,
+            found.add(ReasonCode.SMB_FILES_OPEN.warns(
                     open + (open == 1 ? " SMB file is" : " SMB files are") + " open in group " + group.name()
                             + ". Clients must reopen their files after a move, and lose their locks.",
                     "ask the users to save and close their files first"));

@@ -1,13 +1,42 @@
 package sfo.protocol.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import java.util.Objects;
+
 /**
  * Why a failover would be refused or lossy, or something else needs an operator.
  *
  * @param code stable, upper case with dashes, such as {@code MIRROR-BEHIND}
  * @param text what is wrong, where, on what evidence
  * @param mend the next command to type, or what to do
+ * @param resource the name of the one resource that is concerned, such as {@code unit:db.service}; or empty
  */
-public record Reason(String code, Weight weight, String text, String mend) {
+public record Reason(
+        String code,
+        Weight weight,
+        String text,
+        String mend,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) String resource) {
+    public Reason {
+        resource = Objects.requireNonNullElse(resource, "");
+    }
+
+    public Reason(String code, Weight weight, String text, String mend) {
+        this(code, weight, text, mend, "");
+    }
+
+    public Reason about(String name) {
+        return new Reason(code, weight, text, mend, name);
+    }
+
+    public Reason withWeight(Weight other) {
+        return new Reason(code, other, text, mend, resource);
+    }
+
+    public Reason withRemedy(String other) {
+        return new Reason(code, weight, text, other, resource);
+    }
+
     public enum Weight {
         /** refuses */
         BLOCKS,

@@ -1,6 +1,8 @@
 package sfo.protocol.model;
 
 import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import sfo.protocol.model.Reason.Weight;
 
 /**
@@ -494,6 +496,35 @@ public enum ReasonCode {
     /** The code as it is printed and sent, with dashes. */
     public String code() {
         return name().replace('_', '-');
+    }
+
+    public Reason blocks(String text, String remedy) {
+        return as(Weight.BLOCKS, text, remedy);
+    }
+
+    public Reason lossy(String text, String remedy) {
+        return as(Weight.LOSSY, text, remedy);
+    }
+
+    public Reason warns(String text, String remedy) {
+        return as(Weight.WARNS, text, remedy);
+    }
+
+    public Reason as(Weight weight, String text, String remedy) {
+        return new Reason(code(), weight, text, remedy);
+    }
+
+    public boolean isOf(Reason reason) {
+        return code().equals(reason.code());
+    }
+
+    public boolean isIn(List<Reason> reasons) {
+        return reasons.stream().anyMatch(this::isOf);
+    }
+
+    /** Matches a reason that has one of the codes. */
+    public static Predicate<Reason> anyOf(ReasonCode... codes) {
+        return reason -> Stream.of(codes).anyMatch(code -> code.isOf(reason));
     }
 
     public Area area() {

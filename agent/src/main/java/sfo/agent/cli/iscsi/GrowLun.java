@@ -15,8 +15,7 @@ import sfo.protocol.model.Lun;
 /** {@code sfo target grow}: enlarges a LUN. */
 @Command(
         name = "grow",
-        description =
-                "Enlarge a LUN. The target's initiators are disconnected once, and log in again by themselves.",
+        description = "Enlarge a LUN. The target's initiators are disconnected once, and log in again by themselves.",
         footer = {"", "Example: sfo target grow g1 vm --lun 1 --size 200G"})
 final class GrowLun extends TargetCommands.OnTarget {
     @Option(names = "--lun", paramLabel = "NUMBER", description = "The LUN. Required if the target has several.")

@@ -6,17 +6,17 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import sfo.agent.rules.definition.SkipRules;
-import sfo.agent.rules.member.AutoFailoverFlow;
 import sfo.agent.rules.readiness.FailoverOutlook;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 
@@ -27,7 +27,8 @@ import sfo.protocol.model.Volume;
  */
 public record StatusPage(
         Views.StatusView status, Optional<List<Views.BackupView>> backups, boolean verbose, Instant now) {
-    private static final Set<String> OUTAGES = Set.of("NOT-SERVED", SkipRules.OFFLINE);
+    private static final Predicate<Reason> OUTAGES =
+            ReasonCode.anyOf(ReasonCode.NOT_SERVED, ReasonCode.RESOURCE_OFFLINE);
     private static final Pattern CLAIM_ID = Pattern.compile("\\b(\\d+-[\\w.-]+)-[0-9a-f]{8}\\b");
     private static final int NAMES_SHOWN = 8;
 
@@ -135,7 +136,7 @@ public record StatusPage(
     }
 
     private static String autoFailover(Views.GroupView group) {
-        if (group.reasons().stream().anyMatch(reason -> reason.code().equals(AutoFailoverFlow.STOPPED))) {
+        if (ReasonCode.AUTO_FAILOVER_STOPPED.isIn(group.reasons())) {
             return "stopped (see below)";
         }
         GroupDefinition definition = group.definition();
@@ -239,12 +240,10 @@ public record StatusPage(
         if (!group.waiting().isEmpty()) {
             return "may be interrupted (see Waiting)";
         }
-        if (group.reasons().stream().anyMatch(reason -> OUTAGES.contains(reason.code()))) {
+        if (group.reasons().stream().anyMatch(OUTAGES)) {
             return "some or all resources are unavailable (see below)";
         }
-        return group.reasons().stream().anyMatch(reason -> reason.code().equals("CHECK-INCOMPLETE"))
-                ? "could not be verified (see below)"
-                : "yes";
+        return ReasonCode.CHECK_INCOMPLETE.isIn(group.reasons()) ? "could not be verified (see below)" : "yes";
     }
 
     private String addresses(GroupDefinition definition) {

@@ -15,8 +15,7 @@ import sfo.protocol.model.Volume;
             "Enlarge a volume and its file system while it is served. A volume cannot shrink.",
             "Enlarge backing devices on every member first. The agent enlarges backing files."
         },
-        footer = {"", "Examples:", "  sfo cdp grow g1/tank --size 2T", "  sfo cdp grow tank --size +500G --dry-run"
-        })
+        footer = {"", "Examples:", "  sfo cdp grow g1/tank --size 2T", "  sfo cdp grow tank --size +500G --dry-run"})
 final class GrowVolume extends CdpCommands.OnVolume {
     @Option(names = "--size", required = true, paramLabel = "SIZE", description = Sizes.GROWN_HELP)
     String size = "";

@@ -6,25 +6,23 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.agent.rules.alert.Alert.Kind;
 import sfo.agent.rules.alert.Alert.Severity;
-import sfo.agent.rules.definition.SkipRules;
-import sfo.agent.rules.drill.DrillRules;
 import sfo.agent.rules.group.GroupViews;
-import sfo.agent.rules.member.AutoFailoverFlow;
-import sfo.agent.rules.readiness.ReadinessRules;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ServiceRun;
 
 /** Finds the conditions that need an administrator, as far as one appliance can tell. */
 public record AlertRules(int volumeFullPercent, Duration backupInterval) {
     private static final Duration CERTIFICATE_NOTICE = Duration.ofDays(30);
-    private static final Set<String> NOT_SERVED = Set.of("NOT-SERVED", SkipRules.OFFLINE);
+    private static final Predicate<Reason> NOT_SERVED =
+            ReasonCode.anyOf(ReasonCode.NOT_SERVED, ReasonCode.RESOURCE_OFFLINE);
     private static final int REASONS_SHOWN = 5;
 
     /** A group's heartbeats tell within seconds. The cluster's slower view covers appliances that share no group. */
@@ -56,7 +54,7 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
                 group.mirrors().forEach(mirror -> degraded(group, mirror).ifPresent(alerts::add));
                 found(
                                 group,
-                                DrillRules.FAILED,
+                                ReasonCode.DRILL_FAILED,
                                 Kind.DRILL_FAILED,
                                 Severity.WARNING,
                                 "a drill of group %s failed",
@@ -64,7 +62,7 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
                         .ifPresent(alerts::add);
                 found(
                                 group,
-                                AutoFailoverFlow.STOPPED,
+                                ReasonCode.AUTO_FAILOVER_STOPPED,
                                 Kind.AUTO_FAILOVER_STOPPED,
                                 Severity.CRITICAL,
                                 "automatic failover of group %s has stopped",
@@ -85,11 +83,9 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
 
     /** The alert for the findings with this code, if the group's status has any. */
     private static Optional<Alert> found(
-            Views.GroupView group, String code, Kind kind, Severity severity, String summary, String command) {
+            Views.GroupView group, ReasonCode code, Kind kind, Severity severity, String summary, String command) {
         String name = group.definition().name();
-        return Optional.of(group.reasons().stream()
-                        .filter(reason -> reason.code().equals(code))
-                        .toList())
+        return Optional.of(group.reasons().stream().filter(code::isOf).toList())
                 .filter(reasons -> !reasons.isEmpty())
                 .map(reasons -> new Alert(
                         kind,
@@ -165,9 +161,7 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
     private static Optional<Alert> notServed(Observation seen, Views.GroupView group) {
         String name = group.definition().name();
         String active = group.claim().appliance();
-        List<Reason> broken = group.reasons().stream()
-                .filter(reason -> NOT_SERVED.contains(reason.code()))
-                .toList();
+        List<Reason> broken = group.reasons().stream().filter(NOT_SERVED).toList();
         String summary = "group " + name + " is not served";
         String detail;
         String command = "sfo status " + name;
@@ -220,8 +214,8 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
         String name = group.definition().name();
         return Optional.ofNullable(seen.readiness().get(name))
                 .map(check -> obstacles(check).stream()
-                        .filter(reason -> !List.of(ReadinessRules.BY_SNAPSHOTS, "MIRROR-ASYNC")
-                                .contains(reason.code()))
+                        .filter(reason -> !ReasonCode.anyOf(ReasonCode.BY_SNAPSHOTS, ReasonCode.MIRROR_ASYNC)
+                                .test(reason))
                         .toList())
                 .filter(reasons -> !reasons.isEmpty())
                 .map(reasons -> new Alert(

@@ -23,6 +23,7 @@ import sfo.protocol.model.ConfigBackup;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Inventory;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 
 /** Decides which config backups are valid, which are retained, and which one a failover uses (I8). */
 public final class BackupRules {
@@ -228,23 +229,21 @@ public final class BackupRules {
                     ? "this appliance has never received a config backup of " + appliance
                     : "none of the " + kept.size() + " config backups of " + appliance + " stored here is valid: "
                             + kept.iterator().next().detail();
-            reasons.add(new Reason("BACKUP-MISSING", Reason.Weight.BLOCKS, text, mend));
+            reasons.add(ReasonCode.BACKUP_MISSING.blocks(text, mend));
             return new Choice(Optional.empty(), Optional.empty(), reasons);
         }
         Kept good = holding.orElse(newest.get());
         kept.stream()
                 .filter(k -> !k.good() && k.ref().compareTo(good.ref()) > 0)
                 .max(Comparator.comparing(Kept::ref))
-                .ifPresent(k -> reasons.add(new Reason(
-                        "BACKUP-BAD",
-                        Reason.Weight.WARNS,
+                .ifPresent(k -> reasons.add(ReasonCode.BACKUP_BAD.warns(
                         "config backup " + k.ref() + " is invalid (" + k.detail() + "); the newest valid backup is "
                                 + good.ref() + ", created " + good.made(),
                         mend)));
         if (holding.isEmpty()) {
             String text = "the newest valid config backup of " + appliance + " ("
                     + newest.get().ref() + ", created " + newest.get().made() + ") does not contain group " + group;
-            reasons.add(new Reason("BACKUP-LACKS-GROUP", Reason.Weight.BLOCKS, text, mend));
+            reasons.add(ReasonCode.BACKUP_LACKS_GROUP.blocks(text, mend));
             return new Choice(Optional.empty(), Optional.empty(), reasons);
         }
         Kept found = holding.get();
@@ -252,23 +251,20 @@ public final class BackupRules {
             String text = "group " + group + " is no longer in the config backup of " + appliance + " created "
                     + newest.get().made() + "; the last backup that contains it is " + found.ref() + ", created "
                     + found.made();
-            reasons.add(new Reason(
-                    "BACKUP-LACKS-GROUP",
-                    Reason.Weight.BLOCKS,
-                    text,
-                    "to find the active appliance, run: sfo status " + group));
+            reasons.add(ReasonCode.BACKUP_LACKS_GROUP.blocks(
+                    text, "to find the active appliance, run: sfo status " + group));
             return new Choice(Optional.empty(), Optional.empty(), reasons);
         }
         if (!found.equals(newest.get())) {
             String text = appliance + " lost its own backups and started a new series at "
                     + newest.get().made() + "; group " + group + " is in " + found.ref() + ", from the earlier series";
-            reasons.add(new Reason("BACKUP-OLD-LINEAGE", Reason.Weight.WARNS, text, mend));
+            reasons.add(ReasonCode.BACKUP_OLD_LINEAGE.warns(text, mend));
         }
         Duration age = Duration.between(found.made(), now);
         if (age.compareTo(oldAfter) > 0) {
             String text = "the newest config backup of " + appliance + " was created " + found.made() + ", "
                     + age.toMinutes() + " minutes ago; expected at most " + oldAfter.toMinutes() + " minutes";
-            reasons.add(new Reason("BACKUP-OLD", Reason.Weight.WARNS, text, mend));
+            reasons.add(ReasonCode.BACKUP_OLD.warns(text, mend));
         }
         return new Choice(holding, Optional.of(age.isNegative() ? Duration.ZERO : age), reasons);
     }

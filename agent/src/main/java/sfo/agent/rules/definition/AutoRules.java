@@ -19,6 +19,7 @@ import sfo.protocol.model.Destination;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ServiceHistory;
 import sfo.protocol.model.ServiceRun;
 import sfo.protocol.model.ServiceRun.Outcome;
@@ -246,18 +247,12 @@ public final class AutoRules {
     }
 
     private static Reason suspended(AutoService service, String why, String mend) {
-        return new Reason(
-                "AUTO-SUSPENDED",
-                Reason.Weight.WARNS,
-                "auto-service " + service.name() + " is suspended: " + why,
-                mend);
+        return ReasonCode.AUTO_SUSPENDED.warns("auto-service " + service.name() + " is suspended: " + why, mend);
     }
 
     /** What is known of its runs can't be read. */
     public static Reason unread(String group, AutoService service, String trouble) {
-        return new Reason(
-                "AUTO-NOT-RESUMED",
-                Reason.Weight.WARNS,
+        return ReasonCode.AUTO_NOT_RESUMED.warns(
                 "auto-service " + service.name() + " has not resumed: " + trouble,
                 "for the cause, run: sfo history " + group + "; after fixing it, run: sfo auto disable " + group + " "
                         + service.name() + "; then enable the service again");
@@ -274,9 +269,7 @@ public final class AutoRules {
                 .filter(r -> r.outcome() != Outcome.RUNNING)
                 .findFirst();
         return ended.filter(r -> r.outcome() == Outcome.FAILED)
-                .map(r -> new Reason(
-                        "AUTO-FAILED",
-                        Reason.Weight.WARNS,
+                .map(r -> ReasonCode.AUTO_FAILED.warns(
                         "auto-service " + service.name() + " failed at " + r.started() + ": " + r.text(),
                         "for details, run: sfo auto show " + group + " " + service.name()
                                 + "; after fixing the cause, run: sfo auto run " + group + " " + service.name()));

@@ -17,6 +17,7 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 
 /**
@@ -259,14 +260,12 @@ public final class DiscoveryRules {
     }
 
     private static Reason cannot(Weight weight, TravelView one, String why) {
-        return new Reason("CANNOT-TRAVEL", weight, one.found().name() + ": " + why, "");
+        return ReasonCode.CANNOT_TRAVEL.as(weight, one.found().name() + ": " + why, "");
     }
 
     /** Nothing is refused for it. */
     public static Reason unknown(String group, String why) {
-        return new Reason(
-                "NOT-LOOKED-AT",
-                Weight.WARNS,
+        return ReasonCode.NOT_LOOKED_AT.warns(
                 "cannot check for storage that matches the patterns of group " + group + " but is not in the group: "
                         + why,
                 "run: sfo cdp found " + group);
@@ -315,9 +314,7 @@ public final class DiscoveryRules {
                     .toList();
             found.stream()
                     .filter(name -> volume(groups, name).isEmpty())
-                    .forEach(name -> reasons.add(new Reason(
-                            "LEFT-BEHIND",
-                            Weight.WARNS,
+                    .forEach(name -> reasons.add(ReasonCode.LEFT_BEHIND.warns(
                             name + " matches " + pattern + " of group " + group.name()
                                     + " but is not a volume of the group and will not fail over",
                             "to add it, run: " + take(group, isName(name(name)) ? name(name) : "NAME", name)
@@ -326,9 +323,7 @@ public final class DiscoveryRules {
             group.volumes().stream()
                     .map(volume -> volume.common().orElse(""))
                     .filter(name -> matches(pattern, name) && !found.contains(name))
-                    .forEach(name -> reasons.add(new Reason(
-                            "NOT-FOUND",
-                            Weight.WARNS,
+                    .forEach(name -> reasons.add(ReasonCode.NOT_FOUND.warns(
                             name + " is a volume of group " + group.name() + " but was not found on this appliance",
                             "run: sfo cdp found " + group.name())));
         }

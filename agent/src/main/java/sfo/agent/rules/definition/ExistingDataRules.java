@@ -7,10 +7,10 @@ import sfo.protocol.control.Views.StorageView;
 import sfo.protocol.control.Views.SurveyView;
 import sfo.protocol.model.Feature;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 
 /** Decides whether a peer can receive the replica of a volume that is created from existing data. */
 public final class ExistingDataRules {
-    private static final String UNUSABLE = "BACKING-UNUSABLE";
 
     private ExistingDataRules() {}
 
@@ -26,12 +26,14 @@ public final class ExistingDataRules {
                 .findFirst();
         if (survey.isEmpty() || mirrors.isEmpty()) {
             return blocks(
-                    UNUSABLE, peer + " did not list its replicas", "check that its agent is running, then try again");
+                    ReasonCode.BACKING_UNUSABLE,
+                    peer + " did not list its replicas",
+                    "check that its agent is running, then try again");
         }
         if (data.pool().filter(ExistingData.Pool::onDevice).isPresent()
                 && !survey.get().supports(Feature.EXISTING_DATA)) {
             return blocks(
-                    "UPGRADE-NEEDED",
+                    ReasonCode.UPGRADE_NEEDED,
                     "the agent on " + peer
                             + " is an older release, which cannot import a pool that was created on a block device",
                     "upgrade the agent on " + peer);
@@ -42,7 +44,7 @@ public final class ExistingDataRules {
                         && !found.state().endsWith(", new"));
         return leftOver
                 ? blocks(
-                        UNUSABLE,
+                        ReasonCode.BACKING_UNUSABLE,
                         peer + " still has data of an earlier volume " + group + "/" + volume,
                         "choose another volume name")
                 : Optional.empty();
@@ -52,14 +54,14 @@ public final class ExistingDataRules {
     public static Optional<Reason> sameDisk(String peer, String backing, List<Long> kept, List<Long> replica) {
         return kept.equals(replica)
                 ? blocks(
-                        UNUSABLE,
+                        ReasonCode.BACKING_UNUSABLE,
                         peer + ": " + backing
                                 + " starts with the same data as the device to keep, so it may be the same disk",
                         "choose another disk; if it is certainly a separate copy, erase it on " + peer + " yourself")
                 : Optional.empty();
     }
 
-    private static Optional<Reason> blocks(String code, String text, String remedy) {
-        return Optional.of(new Reason(code, Reason.Weight.BLOCKS, text, remedy));
+    private static Optional<Reason> blocks(ReasonCode code, String text, String remedy) {
+        return Optional.of(code.blocks(text, remedy));
     }
 }

@@ -12,6 +12,7 @@ import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 import sfo.protocol.model.VolumeKind;
 
@@ -116,9 +117,7 @@ public final class GrowthRules {
                 .anyMatch(
                         state -> state.volume().equals(volume.name()) && state.sync() == MirrorState.Sync.REPLICATING);
         if (volume.kind().hasReplica() && !replicating) {
-            reasons.add(new Reason(
-                    "MIRROR-UNFIT",
-                    Reason.Weight.BLOCKS,
+            reasons.add(ReasonCode.MIRROR_UNFIT.blocks(
                     "the replica of volume " + volume.name() + " is not up to date",
                     "wait for it, or find the cause with: sfo cdp show " + group.name()));
         }
@@ -132,15 +131,10 @@ public final class GrowthRules {
             Optional<Views.SurveyView> survey =
                     surveys.stream().filter(s -> s.appliance().equals(member)).findFirst();
             if (survey.isEmpty()) {
-                reasons.add(new Reason(
-                        "MEMBER-SILENT",
-                        Reason.Weight.BLOCKS,
-                        member + " is not responding",
-                        "start the agent on " + member));
+                reasons.add(
+                        ReasonCode.MEMBER_SILENT.blocks(member + " is not responding", "start the agent on " + member));
             } else if (!survey.get().supports(Feature.VOLUME_GROWTH)) {
-                reasons.add(new Reason(
-                        "UPGRADE-NEEDED",
-                        Reason.Weight.BLOCKS,
+                reasons.add(ReasonCode.UPGRADE_NEEDED.blocks(
                         "the agent on " + member + " is an older release, which cannot grow volumes or LUNs",
                         "upgrade the agent on " + member));
             }

@@ -8,7 +8,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import sfo.agent.rules.readiness.HostRules;
-import sfo.agent.rules.readiness.Prerequisites;
 import sfo.agent.rules.readiness.ReadinessRules;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views.NicView;
@@ -22,6 +21,7 @@ import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Nic;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.ReasonCode;
 
 /** Changes the addresses, gateways, routes or NICs of a failover interface, and checks that the members can follow. */
 public final class InterfaceRules {
@@ -105,9 +105,7 @@ public final class InterfaceRules {
             if (survey.isEmpty()) {
                 active.ifPresent(serving -> reasons.add(silent(member)));
             } else if (!survey.get().supports(Feature.INTERFACE_CHANGES)) {
-                reasons.add(new Reason(
-                        Prerequisites.UPGRADE_NEEDED,
-                        Weight.BLOCKS,
+                reasons.add(ReasonCode.UPGRADE_NEEDED.blocks(
                         "the agent on " + member + " is an older release that cannot change a failover interface",
                         "upgrade the agent on " + member));
             } else {
@@ -122,7 +120,7 @@ public final class InterfaceRules {
                 }
                 if (otherNic || !was.gateways().equals(is.gateways())) {
                     survey.get().findings().stream()
-                            .filter(found -> found.code().equals("GATEWAY-SILENT") && found.weight() == Weight.BLOCKS)
+                            .filter(found -> ReasonCode.GATEWAY_SILENT.isOf(found) && found.weight() == Weight.BLOCKS)
                             .forEach(reasons::add);
                 }
             }
@@ -131,9 +129,7 @@ public final class InterfaceRules {
     }
 
     public static Reason silent(String member) {
-        return new Reason(
-                "MEMBER-SILENT",
-                Weight.BLOCKS,
+        return ReasonCode.MEMBER_SILENT.blocks(
                 member + " is not responding, and every member must know of the change",
                 "start the agent on " + member + " or repair the network");
     }
@@ -146,17 +142,13 @@ public final class InterfaceRules {
         Nic old = was.nics().getOrDefault(member, nic);
         // The saga has one checkpoint per interface, so it could return only one of two spare NICs to the host.
         if (serves && (nic.use() == Nic.Use.SPARE || old.use() == Nic.Use.SPARE)) {
-            return List.of(new Reason(
-                    "NIC-UNUSABLE",
-                    Weight.BLOCKS,
+            return List.of(ReasonCode.NIC_UNUSABLE.blocks(
                     member + " is serving the group, and only a standby can change to or from a spare NIC",
                     "first move the group to another member: sfo move " + group.name()));
         }
         List<String> devices = survey.nics().stream().map(NicView::device).toList();
         if (!devices.contains(nic.device())) {
-            return List.of(new Reason(
-                    "NIC-MISSING",
-                    Weight.BLOCKS,
+            return List.of(ReasonCode.NIC_MISSING.blocks(
                     "NIC " + nic.device() + " does not exist on " + member,
                     "choose one of " + String.join(", ", devices)));
         }

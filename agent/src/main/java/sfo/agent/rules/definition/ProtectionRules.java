@@ -6,13 +6,12 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 import sfo.protocol.model.VolumeKind;
 
 /** Decides which groups can have spares and automatic failover. An invalid definition throws {@link Invalid}. */
 public final class ProtectionRules {
-    /** With a longer lease, the active appliance could still pass traffic when it stops waiting for its replica. */
-    public static final int LONGEST_LEASE = 6;
 
     private ProtectionRules() {}
 
@@ -64,8 +63,11 @@ public final class ProtectionRules {
                 return Optional.of("DRBD can acknowledge writes to volume " + volume.name()
                         + " without its replica before an isolated appliance is stopped");
             }
-            if (group.lease().filter(lease -> lease.seconds() > LONGEST_LEASE).isPresent()) {
-                return Optional.of("it needs a lease of at most " + LONGEST_LEASE + " s with mirrored volumes");
+            if (group.lease()
+                    .filter(lease -> lease.seconds() > Timings.LONGEST_AUTOMATIC_LEASE.toSeconds())
+                    .isPresent()) {
+                return Optional.of("it needs a lease of at most " + Timings.LONGEST_AUTOMATIC_LEASE.toSeconds()
+                        + " s with mirrored volumes");
             }
         }
         return Optional.empty();

@@ -9,13 +9,12 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ResourceNames;
 import sfo.protocol.model.Volume;
 
 /** Leaves the resources named with {@code --skip} out of what is served. Their definitions stay. */
 public final class SkipRules {
-    /** The code of a share, LUN or service that is not served while the rest of its group is. */
-    public static final String OFFLINE = "RESOURCE-OFFLINE";
 
     private static final int LISTED = 20;
 
@@ -88,11 +87,11 @@ public final class SkipRules {
     public static List<Reason> reasons(String group, List<String> skipped) {
         return skipped.stream()
                 .filter(name -> !name.startsWith("fsck:"))
-                .map(name -> new Reason(
-                        OFFLINE,
-                        Reason.Weight.WARNS,
-                        name + " is offline: an operator skipped it",
-                        "to serve it again, with a short pause for all clients, run: sfo resume " + group))
+                .map(name -> ReasonCode.RESOURCE_OFFLINE
+                        .warns(
+                                name + " is offline: an operator skipped it",
+                                "to serve it again, with a short pause for all clients, run: sfo resume " + group)
+                        .about(name))
                 .toList();
     }
 }

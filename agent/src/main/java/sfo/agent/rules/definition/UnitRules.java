@@ -7,6 +7,7 @@ import sfo.protocol.control.Views;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ResourceNames;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
@@ -54,11 +55,10 @@ public final class UnitRules {
 
     /** Empty if the appliance that reports {@code group} cannot tell. */
     public static Optional<Boolean> isRunning(Views.GroupView group, String unit) {
-        boolean known = group.servedHere()
-                && group.reasons().stream().noneMatch(reason -> reason.code().equals("CHECK-INCOMPLETE"));
+        boolean known = group.servedHere() && !ReasonCode.CHECK_INCOMPLETE.isIn(group.reasons());
         return Optional.of(group.reasons().stream()
-                        .noneMatch(reason -> reason.code().equals(SkipRules.OFFLINE)
-                                && reason.text().startsWith(ResourceNames.unit(unit) + " ")))
+                        .noneMatch(reason -> ReasonCode.RESOURCE_OFFLINE.isOf(reason)
+                                && reason.resource().equals(ResourceNames.unit(unit))))
                 .filter(running -> known);
     }
 }

@@ -19,7 +19,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Reason;
-import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.SmbModules;
 import sfo.protocol.model.Volume;
@@ -31,7 +31,6 @@ import sfo.protocol.plan.Step;
 
 /** Decides whether a drill can run, what it runs and when one is due. */
 public final class DrillRules {
-    public static final String FAILED = "DRILL-FAILED";
 
     private DrillRules() {}
 
@@ -62,11 +61,8 @@ public final class DrillRules {
     }
 
     private static Reason impossible(String text, GroupDefinition group) {
-        return new Reason(
-                "DRILL-IMPOSSIBLE",
-                Weight.BLOCKS,
-                text,
-                "to test with a short pause for clients, run: sfo move " + group.name());
+        return ReasonCode.DRILL_IMPOSSIBLE.blocks(
+                text, "to test with a short pause for clients, run: sfo move " + group.name());
     }
 
     /** Why this appliance cannot run a drill now. */
@@ -78,9 +74,7 @@ public final class DrillRules {
         }
         Optional<String> standby = group.standbyOf(known.state().claim().appliance());
         if (!isStandby(known.state(), self)) {
-            return List.of(new Reason(
-                    "DRILL-IMPOSSIBLE",
-                    Weight.BLOCKS,
+            return List.of(ReasonCode.DRILL_IMPOSSIBLE.blocks(
                     "a drill runs on the standby, which " + self + " is not",
                     standby.map(it -> "on " + it + ", run: sfo drill ").orElse("run: sfo status ") + group.name()));
         }
@@ -90,9 +84,7 @@ public final class DrillRules {
                                 state.volume().equals(volume.name()) && state.sync() == MirrorState.Sync.REPLICATING));
         return current && known.state().openOperation().isEmpty()
                 ? List.of()
-                : List.of(new Reason(
-                        "DRILL-IMPOSSIBLE",
-                        Weight.BLOCKS,
+                : List.of(ReasonCode.DRILL_IMPOSSIBLE.blocks(
                         "the replicas on " + self + " are not up to date, or an operation is in progress",
                         "run: sfo status " + group.name()));
     }
@@ -171,9 +163,7 @@ public final class DrillRules {
     public static List<Reason> findings(GroupDefinition group, Optional<Drill> last) {
         List<Reason> found = new ArrayList<>();
         last.filter(drill -> drill.outcome() == Drill.Outcome.FAILED)
-                .ifPresent(drill -> found.add(new Reason(
-                        FAILED,
-                        Weight.WARNS,
+                .ifPresent(drill -> found.add(ReasonCode.DRILL_FAILED.warns(
                         "the drill on " + drill.appliance() + " at "
                                 + drill.started().truncatedTo(ChronoUnit.SECONDS) + " failed: "
                                 + drill.failures().stream()
@@ -183,9 +173,7 @@ public final class DrillRules {
                         "after fixing the cause, on " + drill.appliance() + ", run: sfo drill " + group.name())));
         if (group.drills().isPresent()) {
             unsupported(group)
-                    .forEach(reason -> found.add(new Reason(
-                            FAILED,
-                            Weight.WARNS,
+                    .forEach(reason -> found.add(ReasonCode.DRILL_FAILED.warns(
                             "scheduled drills cannot run: " + reason.text(),
                             "on the active appliance, run: sfo group set " + group.name() + " --drill off")));
         }

@@ -12,6 +12,7 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.peer.Hello;
 
@@ -205,9 +206,7 @@ public final class GroupRules {
         if (group.sharedVolume().isEmpty() || silent.isEmpty() || !reason.isEmpty()) {
             return Optional.empty();
         }
-        return Optional.of(new Reason(
-                "DISK-UNGUARDED",
-                Reason.Weight.BLOCKS,
+        return Optional.of(ReasonCode.DISK_UNGUARDED.blocks(
                 String.join(", ", silent) + " is not responding and may still have a shared disk of the group mounted",
                 "if you have verified that " + String.join(", ", silent) + " is powered off, run: sfo resume "
                         + group.name() + " --reason \"REASON\""));
@@ -223,9 +222,7 @@ public final class GroupRules {
         new TreeMap<>(said).forEach((member, its) -> {
             boolean other = its.claim().outranks(mine) || its.claim().conflictsWith(mine);
             if (other || its.servedHere()) {
-                reasons.add(new Reason(
-                        "HELD-ELSEWHERE",
-                        Reason.Weight.BLOCKS,
+                reasons.add(ReasonCode.HELD_ELSEWHERE.blocks(
                         its.servedHere()
                                 ? member + " reports that it is serving the group"
                                 : member + " reports claim " + its.claim().tag() + ", but this appliance has claim "

@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
-import sfo.agent.rules.definition.SkipRules;
 import sfo.agent.rules.readiness.MaintenanceRules;
 import sfo.agent.rules.readiness.ReplicaRules;
 import sfo.agent.rules.readiness.SpareRules;
@@ -18,6 +17,7 @@ import sfo.protocol.events.SagaEvent;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 
 /** Builds the status view of a group. */
 public final class GroupViews {
@@ -75,9 +75,7 @@ public final class GroupViews {
         }
         k.state()
                 .overridden()
-                .ifPresent(why -> reasons.add(new Reason(
-                        "OVERRIDDEN",
-                        Reason.Weight.WARNS,
+                .ifPresent(why -> reasons.add(ReasonCode.OVERRIDDEN.warns(
                         "an operator overrode safety checks on " + self + ": " + why,
                         "after dealing with any consequences, run: sfo resolve " + definition.name())));
         Optional<Views.SagaView> operation = k.state().openOperation().isPresent()
@@ -133,8 +131,7 @@ public final class GroupViews {
         if (k.standing() != GroupRules.Standing.HOLDS) {
             return GroupState.STANDING_BY;
         }
-        if (!k.state().claim().appliance().equals(definition.home())
-                && reasons.stream().noneMatch(reason -> reason.code().equals(SkipRules.OFFLINE))) {
+        if (!k.state().claim().appliance().equals(definition.home()) && !ReasonCode.RESOURCE_OFFLINE.isIn(reasons)) {
             return GroupState.FAILED_OVER;
         }
         return reasons.isEmpty() ? GroupState.NORMAL : GroupState.DEGRADED;

@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Lease;
+import sfo.protocol.model.Timings;
 import sfo.protocol.peer.GroupMessage.Beat;
 
 /**
@@ -83,7 +84,7 @@ public final class LeaseRules {
 
     /** How long after the holder's last heartbeat a voter waits: clocks drift, and a kernel's timer is not exact. */
     public static Duration waits(Lease lease) {
-        return lasts(lease).plus(Duration.ofMillis(1_000 + lease.seconds() * 50L));
+        return Timings.leaseWait(lasts(lease));
     }
 
     /**

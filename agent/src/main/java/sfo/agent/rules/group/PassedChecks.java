@@ -3,15 +3,13 @@ package sfo.agent.rules.group;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import sfo.agent.rules.definition.SkipRules;
 import sfo.agent.rules.readiness.AccountRules;
-import sfo.agent.rules.readiness.Prerequisites;
-import sfo.agent.rules.readiness.ReadinessRules;
 import sfo.protocol.control.Views.PassedCheck;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 
 /**
@@ -34,10 +32,10 @@ public final class PassedChecks {
                 "BACKING-",
                 "CHILD-"),
         NETWORK("network", "NIC-", "MTU-", "PATH-MTU", "GATE", "TAKEN-HERE", "NOT-SERVED"),
-        TOOLS("tools", Prerequisites.MISSING, Prerequisites.UPGRADE_NEEDED),
+        TOOLS("tools", "ADAPTER-LACKS", "UPGRADE-NEEDED"),
         ACCOUNTS("accounts", "ACCOUNT"),
-        SHARES("shares", "NOT-SERVED", SkipRules.OFFLINE, "SHARE-", "NFS-"),
-        BOOT("boot settings", ReadinessRules.AT_BOOT),
+        SHARES("shares", "NOT-SERVED", "RESOURCE-OFFLINE", "SHARE-", "NFS-"),
+        BOOT("boot settings", "STARTED-AT-BOOT"),
         CERTIFICATES("certificates", "CERTIFICATE-"),
         QUORUM("quorum", "MEMBER-SILENT", "WITNESS-", "TERMS-CHANGE", "NO-MAJORITY"),
         FENCING("fencing", "FENCE-", "LEASE-");
@@ -73,8 +71,7 @@ public final class PassedChecks {
         boolean active = known.standing() == GroupRules.Standing.HOLDS;
         // The active appliance checks every member; a standby checks whether it could take over itself.
         List<String> subjects = active ? group.members() : List.of(self);
-        boolean complete = surveyed.containsAll(subjects)
-                && reasons.stream().noneMatch(reason -> reason.code().equals("CHECK-INCOMPLETE"));
+        boolean complete = surveyed.containsAll(subjects) && !ReasonCode.CHECK_INCOMPLETE.isIn(reasons);
         if (complete) {
             checks.surveyed(known, group, self, subjects, active);
         }

@@ -19,6 +19,7 @@ import sfo.protocol.control.Views.SurveyView;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.ReasonCode;
 
 /** Turns the members' surveys into the findings of {@code sfo check} and of an undo's dry run. */
 public final class SurveyRules {
@@ -39,7 +40,7 @@ public final class SurveyRules {
                 List<Reason> missing = Prerequisites.toFailOver(group, survey, active ? self : "");
                 if (own && missing.stream().anyMatch(reason -> reason.weight() == Weight.BLOCKS)) {
                     // The survey covers more plugins than the assessment, and replaces its finding.
-                    reasons.removeIf(reason -> reason.code().equals(Prerequisites.MISSING));
+                    reasons.removeIf(ReasonCode.ADAPTER_LACKS::isOf);
                 }
                 missing.forEach(
                         reason -> reasons.add(own ? reason : SpareRules.weighed(group, survey.appliance(), reason)));
@@ -94,8 +95,6 @@ public final class SurveyRules {
     }
 
     private static Reason notBlocking(Reason reason) {
-        return reason.weight() == Weight.BLOCKS
-                ? new Reason(reason.code(), Weight.WARNS, reason.text(), reason.mend())
-                : reason;
+        return reason.weight() == Weight.BLOCKS ? reason.withWeight(Weight.WARNS) : reason;
     }
 }

@@ -1,15 +1,22 @@
 package sfo.agent.rules.member;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import sfo.agent.rules.member.Operation.Stage;
+import sfo.agent.rules.member.core.Answers;
+import sfo.agent.rules.member.core.CurrentOperation;
+import sfo.agent.rules.member.core.DecisionContext;
+import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.core.RequestOrigin;
+import sfo.agent.rules.member.core.Stage;
+import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.readiness.MoveRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
-import sfo.protocol.control.Progress;
-import sfo.protocol.control.Views;
+import sfo.protocol.model.Timings;
 import sfo.protocol.peer.GroupMessage;
+import sfo.protocol.peer.GroupMessage.Beat;
 
 /**
  * Forwards a planned request from a standby to the active appliance, and its progress and answer back.
@@ -19,163 +26,127 @@ import sfo.protocol.peer.GroupMessage;
  * after its operator was told that no answer came.
  */
 final class Forwarding {
-    /** How long a standby waits for the next report on its request. */
-    static final Duration PATIENCE = Duration.ofSeconds(10);
+    /**
+     * The standby waits for the active appliance's answer.
+     *
+     * @param reportedAt when it last reported on the request, by the monotonic clock
+     */
+    record Forwarded(String to, long reportedAt) implements Stage {}
 
-    private Forwarding() {}
+    private final DecisionContext context;
+    private final CurrentOperation operation;
+    private final LivenessMachine liveness;
 
-    /** The sender of a forwarded request. On the active appliance it is encoded in the request's id. */
-    private record Origin(String appliance, String id) {
-        private static final String PREFIX = "forwarded/";
-
-        static Optional<Origin> of(String wish) {
-            if (!wish.startsWith(PREFIX)) {
-                return Optional.empty();
-            }
-            int slash = wish.indexOf('/', PREFIX.length());
-            return Optional.of(new Origin(wish.substring(PREFIX.length(), slash), wish.substring(slash + 1)));
-        }
-
-        String wish() {
-            return PREFIX + appliance + "/" + id;
-        }
-
-        MemberEffect progress(Member me, Optional<Progress> step) {
-            return new MemberEffect.Send(appliance, new GroupMessage.ForwardProgress(me.self(), me.group(), id, step));
-        }
-
-        MemberEffect result(Member me, Answer answer) {
-            return new MemberEffect.Send(
-                    appliance,
-                    new GroupMessage.ForwardResult(
-                            me.self(),
-                            me.group(),
-                            id,
-                            answer.exit(),
-                            answer.text(),
-                            answer.reasons(),
-                            answer.body()
-                                    .filter(Views.PlanView.class::isInstance)
-                                    .map(Views.PlanView.class::cast),
-                            answer.body()
-                                    .filter(Views.SagaView.class::isInstance)
-                                    .map(Views.SagaView.class::cast)));
-        }
+    Forwarding(DecisionContext context, LivenessMachine liveness) {
+        this.context = context;
+        this.operation = context.operation();
+        this.liveness = liveness;
     }
 
-    // --- the standby
+    // The standby
 
-    static void begin(DecisionContext t, String wish, OperatorRequest.Planned p) {
-        String active = t.state().claim().appliance();
-        GroupMessage.Beat beat = t.beats.get(active);
-        if (t.named() || Origin.of(wish).isPresent()) {
-            t.finish(notServing(t));
-        } else if (beat == null) {
-            t.finish(MoveRules.activeSilent(p.word(), t.me.group(), active));
+    void begin(OperatorRequest.Planned planned) {
+        String id = operation.get().requestId();
+        String active = context.claim().appliance();
+        Optional<Beat> beat = liveness.heartbeat(active);
+        if (context.ownsClaim() || RequestOrigin.of(id).isPresent()) {
+            operation.refuse(context.self() + " is not serving group " + context.group()
+                    + ". No changes were made. For details, on " + context.self() + ", run: sfo status "
+                    + context.group());
+        } else if (beat.isEmpty()) {
+            operation.finish(MoveRules.activeSilent(planned.word(), context.group(), active));
         } else {
-            t.stage(new Stage.Forwarded(active, t.now.nanos()));
-            t.send(
+            operation.enter(new Forwarded(active, context.now().nanos()));
+            context.send(
                     active,
                     new GroupMessage.Forward(
-                            t.me.self(), t.me.group(), wish, t.state().claim(), beat.mark(), p.request(), p.by()));
+                            context.self(),
+                            context.group(),
+                            id,
+                            context.claim(),
+                            beat.get().mark(),
+                            planned.request(),
+                            planned.by()));
         }
-    }
-
-    private static Answer notServing(DecisionContext t) {
-        return Answer.refused(
-                t.me.self() + " is not serving group " + t.me.group() + ". No changes were made. For details, on "
-                        + t.me.self() + ", run: sfo status " + t.me.group(),
-                List.of());
     }
 
     /** The operator who moves a group to this appliance sees the steps that start it here. */
-    static void follow(DecisionContext t, String saga) {
-        if (t.operation.filter(o -> o.stage() instanceof Stage.Forwarded).isPresent()) {
-            t.carriedOutBy(saga);
+    void follow(String saga) {
+        operation.stage(Forwarded.class).ifPresent(state -> operation.enter(state, saga));
+    }
+
+    void onProgress(GroupMessage.ForwardProgress message) {
+        if (awaits(message.from(), message.id())) {
+            operation.enter(new Forwarded(message.from(), context.now().nanos()));
+            message.step().ifPresent(step -> context.emit(new MemberEffect.Show(message.id(), step)));
         }
     }
 
-    static void progress(DecisionContext t, GroupMessage.ForwardProgress m) {
-        if (awaits(t, m.from(), m.id())) {
-            t.stage(new Stage.Forwarded(m.from(), t.now.nanos()));
-            m.step().ifPresent(step -> t.act(new MemberEffect.Show(m.id(), step)));
+    void onResult(GroupMessage.ForwardResult message) {
+        if (awaits(message.from(), message.id())) {
+            Optional<Object> body = message.plan().map(Object.class::cast).or(message::saga);
+            operation.finish(new Answer(message.exit(), message.text(), message.reasons(), body));
         }
     }
 
-    static void result(DecisionContext t, GroupMessage.ForwardResult m) {
-        if (awaits(t, m.from(), m.id())) {
-            Optional<Object> body = m.plan().map(Object.class::cast).or(m::saga);
-            t.finish(new Answer(m.exit(), m.text(), m.reasons(), body));
-        }
+    private boolean awaits(String from, String id) {
+        return operation
+                        .stage(Forwarded.class)
+                        .filter(state -> state.to().equals(from))
+                        .isPresent()
+                && operation.get().requestId().equals(id);
     }
 
-    private static boolean awaits(DecisionContext t, String from, String id) {
-        return t.operation
-                .filter(o -> o.wish().equals(id) && o.stage() instanceof Stage.Forwarded s && s.to().equals(from))
-                .isPresent();
+    void onTick() {
+        operation
+                .current()
+                .flatMap(current -> RequestOrigin.of(current.requestId()))
+                .ifPresent(origin -> context.emit(origin.progress(context.me(), Optional.empty())));
+        operation
+                .stage(Forwarded.class)
+                .filter(state -> context.isPast(state.reportedAt() + Timings.FORWARD_TIMEOUT.toNanos())
+                        && context.journal().openOperation().isEmpty())
+                .ifPresent(state -> operation.finish(unanswered(state.to())));
     }
 
-    static void tick(DecisionContext t) {
-        t.operation.ifPresent(o -> {
-            Origin.of(o.wish()).ifPresent(origin -> t.act(origin.progress(t.me, Optional.empty())));
-            if (o.stage() instanceof Stage.Forwarded s
-                    && t.isPast(s.heardAt() + PATIENCE.toNanos())
-                    && t.state().openOperation().isEmpty()) {
-                t.finish(unanswered(t, o, s.to()));
-            }
-        });
-    }
-
-    private static Answer unanswered(DecisionContext t, Operation o, String active) {
-        boolean arrived = o.what() instanceof OperatorRequest.Planned p
-                && p.isMove()
-                && !p.request().dryRun()
-                && p.request().appliance().equals(t.me.self())
-                && t.holds();
+    private Answer unanswered(String active) {
+        boolean arrived = operation.get().request() instanceof OperatorRequest.Planned planned
+                && planned.isMove()
+                && !planned.request().dryRun()
+                && planned.request().appliance().equals(context.self())
+                && context.isActive();
         return arrived
-                ? Answer.done(t.me.self() + " serves group " + t.me.group() + "; " + active
+                ? Answer.done(context.self() + " serves group " + context.group() + "; " + active
                         + " has not confirmed the end of the move")
                 : Answer.of(
                         ExitCode.NEEDS_ATTENTION,
-                        active + " has not reported on the request for " + PATIENCE.toSeconds()
-                                + " s, so its result is unknown; to check, run: sfo status " + t.me.group());
+                        active + " has not reported on the request for " + Timings.FORWARD_TIMEOUT.toSeconds()
+                                + " s, so its result is unknown; to check, run: sfo status " + context.group());
     }
 
-    // --- the active appliance
+    // The active appliance
 
-    static void received(DecisionContext t, GroupMessage.Forward m) {
-        String wish = new Origin(m.from(), m.id()).wish();
-        if (!t.exists()
-                || !t.otherMembers().contains(m.from())
-                || t.operation.filter(o -> o.wish().equals(wish)).isPresent()) {
-            return;
+    /** The request to run, unless it is a duplicate or is refused here. */
+    Optional<Input.Request> accept(GroupMessage.Forward message) {
+        String id = new RequestOrigin(message.from(), message.id()).requestId();
+        if (!context.exists()
+                || !context.otherMembers().contains(message.from())
+                || operation.awaits(id, Stage.class)) {
+            return Optional.empty();
         }
-        if (!PeerMessageRules.isFresh(t, Optional.of(m.heard()))
-                || !m.claim().equals(t.state().claim())) {
-            t.reply(
-                    wish,
+        if (!liveness.isFresh(message.heard()) || !message.claim().equals(context.claim())) {
+            context.reply(
+                    id,
                     Answer.of(
                             ExitCode.BUSY,
-                            "the request was out of date when it reached " + t.me.self()
+                            "the request was out of date when it reached " + context.self()
                                     + ". No changes were made. Run the command again."));
-        } else if (!t.now.storable()) {
-            t.reply(wish, Answer.refused("on " + t.me.self() + ", " + MemberRules.NOT_WRITTEN, List.of()));
-        } else {
-            MemberRules.wanted(t, wish, new OperatorRequest.Planned(m.request(), m.by()));
+            return Optional.empty();
         }
-    }
-
-    /** The effect that delivers an answer, to the local operator or to the standby that forwarded the request. */
-    static MemberEffect reply(Member me, String wish, Answer answer) {
-        return Origin.of(wish)
-                .map(origin -> origin.result(me, answer))
-                .orElseGet(() -> new MemberEffect.Reply(wish, answer));
-    }
-
-    /** The same for progress. */
-    static MemberEffect show(Member me, String wish, Progress step) {
-        return Origin.of(wish)
-                .map(origin -> origin.progress(me, Optional.of(step)))
-                .orElseGet(() -> new MemberEffect.Show(wish, step));
+        if (!context.now().storable()) {
+            context.reply(id, Answer.refused("on " + context.self() + ", " + Answers.NOT_WRITTEN, List.of()));
+            return Optional.empty();
+        }
+        return Optional.of(new Input.Request(id, new OperatorRequest.Planned(message.request(), message.by())));
     }
 }

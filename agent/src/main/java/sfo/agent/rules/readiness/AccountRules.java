@@ -14,6 +14,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.GroupUser;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.UnixAccounts;
 
@@ -24,8 +25,6 @@ import sfo.protocol.model.UnixAccounts;
 public final class AccountRules {
     /** Of a config backup's files, the one with its appliance's accounts, each on a line with its number. */
     public static final String FILE = "accounts";
-
-    public static final String DIFFERS = "ACCOUNT-DIFFERS";
 
     private static final String FORCED = "force ";
     private static final Set<String> LISTS =
@@ -95,16 +94,12 @@ public final class AccountRules {
         for (GroupUser user : users) {
             List<String> conflicts = here.conflicts(user);
             if (!conflicts.isEmpty()) {
-                reasons.add(new Reason(
-                        DIFFERS,
-                        Weight.WARNS,
+                reasons.add(ReasonCode.ACCOUNT_DIFFERS.warns(
                         "user " + user.name() + " conflicts with the accounts on " + self + ": "
                                 + String.join("; ", conflicts),
                         "on " + self + ", change the conflicting account with usermod or groupmod"));
             } else if (!here.has(user)) {
-                reasons.add(new Reason(
-                        "ACCOUNT-MISSING",
-                        Weight.WARNS,
+                reasons.add(ReasonCode.ACCOUNT_MISSING.warns(
                         "the Unix account or group memberships of user " + user.name() + " are not yet set up on "
                                 + self,
                         "the agent retries every minute; see its log on " + self));
@@ -115,9 +110,7 @@ public final class AccountRules {
 
     /** Nothing is refused for it: whoever knows the accounts may have died with the other appliance. */
     public static Reason unknown(String why) {
-        return new Reason(
-                "ACCOUNTS-UNKNOWN",
-                Weight.WARNS,
+        return ReasonCode.ACCOUNTS_UNKNOWN.warns(
                 "cannot check that this appliance has the users and groups that the shares refer to: " + why,
                 "to list the accounts, run: getent passwd; getent group");
     }
@@ -140,16 +133,13 @@ public final class AccountRules {
             String kind = account.startsWith("user ") ? "user" : "group";
             String add = kind + "add " + (wanted == null ? "" : (kind.equals("user") ? "-u " : "-g ") + wanted + " ");
             if (number == null) {
-                reasons.add(new Reason(
-                        "ACCOUNT-MISSING",
+                reasons.add(ReasonCode.ACCOUNT_MISSING.as(
                         isForced(group, account) ? Weight.BLOCKS : Weight.WARNS,
                         "share " + String.join(", ", shares) + " refers to " + account + ", which does not exist on "
                                 + self,
                         "on " + self + ", run: " + add + name));
             } else if (wanted != null && !wanted.equals(number)) {
-                reasons.add(new Reason(
-                        DIFFERS,
-                        Weight.WARNS,
+                reasons.add(ReasonCode.ACCOUNT_DIFFERS.warns(
                         account + " (share " + String.join(", ", shares) + ") has ID " + number + " on " + self
                                 + " and " + wanted + " on " + from + ": file ownership would change after a failover",
                         "on " + self + ", run: " + kind + "mod " + (kind.equals("user") ? "-u " : "-g ") + wanted + " "

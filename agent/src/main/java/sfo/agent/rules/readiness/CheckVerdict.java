@@ -7,6 +7,7 @@ import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.ReasonCode;
 
 /** Derives the answer of {@code sfo check} from its findings. */
 public final class CheckVerdict {
@@ -28,8 +29,8 @@ public final class CheckVerdict {
             List<Views.PassedCheck> passed) {
         boolean ready = reasons.stream().noneMatch(r -> r.weight() == Weight.BLOCKS);
         boolean lossless = reasons.stream().noneMatch(r -> r.weight() == Weight.LOSSY);
-        boolean asConfigured = reasons.stream()
-                .allMatch(r -> r.weight() != Weight.LOSSY || r.code().equals(ReadinessRules.BY_SNAPSHOTS));
+        boolean asConfigured =
+                reasons.stream().allMatch(r -> r.weight() != Weight.LOSSY || ReasonCode.BY_SNAPSHOTS.isOf(r));
         return new Answer(
                 ready && asConfigured ? ExitCode.DONE : ExitCode.REFUSED,
                 (active ? "as far as the active appliance " + self + " can tell, " : "") + "a failover of group "

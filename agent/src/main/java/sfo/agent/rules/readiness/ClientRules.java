@@ -17,9 +17,7 @@ public final class ClientRules {
     public static List<Reason> durability(GroupDefinition group) {
         List<Reason> reasons = new ArrayList<>();
         if (group.serverSettings().relaxed()) {
-            reasons.add(new Reason(
-                    ReasonCode.DURABILITY_RELAXED.code(),
-                    Reason.Weight.WARNS,
+            reasons.add(ReasonCode.DURABILITY_RELAXED.warns(
                     "Group " + group.name() + " is set to --durability relaxed. A power cut can lose acknowledged"
                             + " changes other than writes, such as a rename or a server-side copy.",
                     "run on the active appliance: sfo group set " + group.name() + " --durability strict"));
@@ -28,9 +26,7 @@ public final class ClientRules {
             if (group.byKernel().contains(KernelServer.NFS)
                     && volume.fileSystem() == Volume.FileSystem.BTRFS
                     && group.shares().stream().anyMatch(share -> isWritableExport(share, volume))) {
-                reasons.add(new Reason(
-                        ReasonCode.CHANGES_NOT_DURABLE.code(),
-                        Reason.Weight.WARNS,
+                reasons.add(ReasonCode.CHANGES_NOT_DURABLE.warns(
                         "The kernel NFS server cannot make btrfs store a change other than a write. A power cut can lose"
                                 + " acknowledged changes to volume " + group.name() + "/" + volume.name()
                                 + ", such as a rename.",

@@ -13,6 +13,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.NfsClient;
 import sfo.protocol.model.NfsExport;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ResourceNames;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.SmbModules;
@@ -45,9 +46,7 @@ public final class ExposureRules {
     }
 
     private static Reason warning(Share open, Share restricted, String how) {
-        return new Reason(
-                "SHARE-EXPOSED",
-                Reason.Weight.WARNS,
+        return ReasonCode.SHARE_EXPOSED.warns(
                 ResourceNames.of(open) + " (" + open.volume() + "/" + open.directory() + ") exposes files of "
                         + ResourceNames.of(restricted) + " " + how,
                 "give each share its own directory with --path, or give both the same restrictions");

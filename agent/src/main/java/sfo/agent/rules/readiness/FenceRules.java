@@ -2,23 +2,23 @@ package sfo.agent.rules.readiness;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import sfo.protocol.control.Views.EvidenceView;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
-import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.ReasonCode;
 
 /** Decides which objections to a failover fencing removes, and what a fence device's report proves. */
 public final class FenceRules {
-    private static final List<String> DOUBTS = List.of("DEATH-UNPROVED", "LEASE-UNKNOWN", "DISK-UNGUARDED");
-    private static final List<String> LIFE = List.of("PEER-ALIVE", "ADDRESS-ANSWERS");
-
-    public static final String AUTO_UNSAFE = "AUTO-FAILOVER-UNSAFE";
+    private static final Predicate<Reason> DOUBTS =
+            ReasonCode.anyOf(ReasonCode.DEATH_UNPROVED, ReasonCode.LEASE_UNKNOWN, ReasonCode.DISK_UNGUARDED);
+    private static final Predicate<Reason> LIFE = ReasonCode.anyOf(ReasonCode.PEER_ALIVE, ReasonCode.ADDRESS_ANSWERS);
 
     private FenceRules() {}
 
     /** Whether it is about the death of an appliance: what a written word of the operator can set aside, and nothing else. */
     static boolean isOfDeath(Reason reason) {
-        return DOUBTS.contains(reason.code()) || LIFE.contains(reason.code());
+        return DOUBTS.test(reason) || LIFE.test(reason);
     }
 
     /**
@@ -32,9 +32,7 @@ public final class FenceRules {
                         && group.lease().isEmpty()
                         && group.members().contains(self))
                 .filter(member -> !member.equals(self) && !fenceable.contains(member))
-                .map(member -> new Reason(
-                        AUTO_UNSAFE,
-                        Reason.Weight.WARNS,
+                .map(member -> ReasonCode.AUTO_FAILOVER_UNSAFE.warns(
                         self + " cannot fail over from " + member + " automatically: the group has no lease, and "
                                 + self + " has no fence device for " + member,
                         "add the device to the settings of " + self + ", or run: sfo group set " + group.name()
@@ -44,7 +42,7 @@ public final class FenceRules {
 
     /** @param off whether the device said so when it was asked */
     public static EvidenceView evidence(String agent, boolean off, String detail) {
-        return new EvidenceView("fence device, " + agent, off ? "OFF" : "PROVES_NOTHING", detail);
+        return (off ? Finding.OFF : Finding.PROVES_NOTHING).on("fence device, " + agent, detail);
     }
 
     /**
@@ -53,14 +51,10 @@ public final class FenceRules {
      */
     public static List<Reason> against(List<Reason> reasons, boolean living, String group) {
         return reasons.stream()
-                .filter(r -> !DOUBTS.contains(r.code()) && !(living && LIFE.contains(r.code())))
-                .map(r -> LIFE.contains(r.code())
-                        ? new Reason(
-                                r.code(),
-                                r.weight(),
-                                r.text(),
-                                "to fence the appliance even though it still responds, run: sfo failover " + group
-                                        + " --fence")
+                .filter(r -> !DOUBTS.test(r) && !(living && LIFE.test(r)))
+                .map(r -> LIFE.test(r)
+                        ? r.withRemedy("to fence the appliance even though it still responds, run: sfo failover "
+                                + group + " --fence")
                         : r)
                 .toList();
     }
@@ -68,7 +62,7 @@ public final class FenceRules {
     /** The same, of an appliance that is said to be off. */
     public static List<Reason> afterwards(List<Reason> reasons, String agent) {
         return reasons.stream()
-                .map(r -> LIFE.contains(r.code())
+                .map(r -> LIFE.test(r)
                         ? new Reason(
                                 r.code(),
                                 r.weight(),
@@ -87,17 +81,13 @@ public final class FenceRules {
     public static Optional<Reason> readiness(
             String appliance, String agent, Optional<Boolean> off, String detail, boolean lives) {
         if (off.isEmpty()) {
-            return Optional.of(new Reason(
-                    "FENCE-SILENT",
-                    Weight.BLOCKS,
+            return Optional.of(ReasonCode.FENCE_SILENT.blocks(
                     "the fence device of " + appliance + " is not responding: " + detail,
                     "check the fence entry in this appliance's settings, and run: sfo plugin list"));
         }
         return off.filter(is -> is && lives)
                 .map(
-                        wrong -> new Reason(
-                                "FENCE-WRONG",
-                                Weight.BLOCKS,
+                        wrong -> ReasonCode.FENCE_WRONG.blocks(
                                 agent + " reports that " + appliance + " is powered off, but " + appliance
                                         + " is still responding: " + detail,
                                 "correct the fence entry in this appliance's settings: the device controls a different machine"));

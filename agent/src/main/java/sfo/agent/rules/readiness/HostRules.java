@@ -14,7 +14,7 @@ import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Nic;
 import sfo.protocol.model.Reason;
-import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.ReasonCode;
 
 /** Readiness of the members' NICs and certificates. */
 public final class HostRules {
@@ -54,7 +54,7 @@ public final class HostRules {
     }
 
     private static Optional<Reason> unusable(String text, String remedy) {
-        return Optional.of(new Reason("NIC-UNUSABLE", Weight.BLOCKS, text, remedy));
+        return Optional.of(ReasonCode.NIC_UNUSABLE.blocks(text, remedy));
     }
 
     /** A failover interface inherits the MTU of its NIC, so clients would see it change. */
@@ -69,9 +69,7 @@ public final class HostRules {
                                 nic.mtu(), nic.mtu() + " on " + nic.device() + " of " + survey.appliance()));
             }
             if (examples.size() > 1) {
-                found.add(new Reason(
-                        "MTU-DIFFERS",
-                        Weight.WARNS,
+                found.add(ReasonCode.MTU_DIFFERS.warns(
                         "the MTU for " + slot.slot() + " is " + String.join(" but ", examples.values())
                                 + "; large transfers can hang after a failover",
                         "set the same MTU on every member"));
@@ -90,9 +88,7 @@ public final class HostRules {
     public static Optional<Reason> certificate(String appliance, String file, Instant expiry, Instant now) {
         return now.plus(CERTIFICATE_NOTICE).isBefore(expiry)
                 ? Optional.empty()
-                : Optional.of(new Reason(
-                        "CERTIFICATE-EXPIRING",
-                        Weight.WARNS,
+                : Optional.of(ReasonCode.CERTIFICATE_EXPIRING.warns(
                         "certificate " + file + " on " + appliance
                                 + (now.isBefore(expiry) ? " expires at " : " expired at ") + expiry
                                 + "; agents and mirrors cannot connect after that",
@@ -100,9 +96,7 @@ public final class HostRules {
     }
 
     public static Reason incomplete(String appliance, String why) {
-        return new Reason(
-                "CHECK-INCOMPLETE",
-                Weight.WARNS,
+        return ReasonCode.CHECK_INCOMPLETE.warns(
                 appliance + " could not be checked completely: " + why,
                 "try again, and see the agent's log on " + appliance);
     }

@@ -68,16 +68,16 @@ public final class LivenessRules {
      */
     public static List<EvidenceView> withTold(
             List<EvidenceView> evidence, Optional<PeerResponse> told, Optional<PeerResponse> word, long now) {
-        if (told.isEmpty() || evidence.stream().anyMatch(e -> e.finding().equals("OFF"))) {
+        if (told.isEmpty() || Finding.OFF.isIn(evidence)) {
             return evidence;
         }
         Duration age = told.get().age(now);
         boolean lives = isHeardElsewhere(told, word) && age.compareTo(RECENT) < 0;
         List<EvidenceView> all = new ArrayList<>(evidence);
-        all.add(new EvidenceView(
-                "other members",
-                lives ? "ALIVE" : "PROVES_NOTHING",
-                "they received a message from it within the last " + (age.toSeconds() + 1) + " s"));
+        all.add((lives ? Finding.ALIVE : Finding.PROVES_NOTHING)
+                .on(
+                        "other members",
+                        "they received a message from it within the last " + (age.toSeconds() + 1) + " s"));
         return List.copyOf(all);
     }
 
@@ -90,22 +90,23 @@ public final class LivenessRules {
     public static DossierView judge(
             String appliance, List<EvidenceView> others, List<Probe> probes, List<Probe> witnesses) {
         List<EvidenceView> evidence = new ArrayList<>(others);
-        boolean alive = others.stream().anyMatch(e -> e.finding().equals("ALIVE"));
-        boolean dead = others.stream().anyMatch(e -> e.finding().equals("OFF"));
+        boolean alive = Finding.ALIVE.isIn(others);
+        boolean dead = Finding.OFF.isIn(others);
         for (Probe probe : probes) {
             if (probe.heard() == Heard.ANSWER) {
                 alive = true;
-                evidence.add(new EvidenceView(probe.channel(), "ALIVE", probe.detail()));
+                evidence.add(Finding.ALIVE.on(probe.channel(), probe.detail()));
                 continue;
             }
             Optional<String> flaw = flaw(probe, witnesses);
             dead |= flaw.isEmpty();
-            evidence.add(new EvidenceView(
-                    probe.channel(),
-                    flaw.isEmpty() ? "SILENT" : "PROVES_NOTHING",
-                    flaw.map(f -> probe.detail() + "; " + f).orElse(probe.detail())));
+            evidence.add((flaw.isEmpty() ? Finding.SILENT : Finding.PROVES_NOTHING)
+                    .on(
+                            probe.channel(),
+                            flaw.map(f -> probe.detail() + "; " + f).orElse(probe.detail())));
         }
-        return new DossierView(appliance, alive ? "ALIVE" : dead ? "DEAD" : "UNKNOWN", evidence);
+        return new DossierView(
+                appliance, (alive ? Verdict.ALIVE : dead ? Verdict.DEAD : Verdict.UNKNOWN).name(), evidence);
     }
 
     /** Why the silence of a channel proves nothing; empty if it does. */

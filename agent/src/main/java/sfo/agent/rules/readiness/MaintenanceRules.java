@@ -6,6 +6,7 @@ import java.util.List;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 
 /**
@@ -24,9 +25,7 @@ public final class MaintenanceRules {
     public static List<Reason> warnings(GroupDefinition group, String active) {
         return group.maintenance().stream()
                 .map(member -> member.equals(active)
-                        ? new Reason(
-                                "IN-MAINTENANCE",
-                                Weight.WARNS,
+                        ? ReasonCode.IN_MAINTENANCE.warns(
                                 member + " is in maintenance but is the active appliance; do not shut it down",
                                 "to move the group away, run: sfo maintenance on " + member
                                         + "; to keep it there, run: sfo maintenance off " + member)
@@ -35,8 +34,7 @@ public final class MaintenanceRules {
     }
 
     private static Reason inMaintenance(String member, Weight weight, String consequence) {
-        return new Reason(
-                "IN-MAINTENANCE",
+        return ReasonCode.IN_MAINTENANCE.as(
                 weight,
                 member + " is in maintenance" + consequence,
                 "when the work is finished, run: sfo maintenance off " + member);
@@ -55,18 +53,14 @@ public final class MaintenanceRules {
     public static List<Reason> outages(GroupDefinition group, String member) {
         List<Reason> reasons = new ArrayList<>();
         if (group.gated() && group.voters().size() == 2) {
-            reasons.add(new Reason(
-                    "MAINTENANCE-OUTAGE",
-                    Weight.WARNS,
+            reasons.add(ReasonCode.MAINTENANCE_OUTAGE.warns(
                     "group " + group.name() + " has a lease and no witness, so it pauses while " + member + " is down",
                     "first add a witness or remove the lease; see: sfo group set -h"));
         }
         for (Volume volume : group.volumes()) {
             if (volume.kind().hasReplica() && !group.isSpare(member) && volume.onLinkLoss() == Volume.LinkLoss.BLOCK) {
                 String name = group.name() + "/" + volume.name();
-                reasons.add(new Reason(
-                        "MAINTENANCE-OUTAGE",
-                        Weight.WARNS,
+                reasons.add(ReasonCode.MAINTENANCE_OUTAGE.warns(
                         "writes to volume " + name + " block while " + member + " is down",
                         "first, on the active appliance, run: sfo cdp disable " + name));
             }

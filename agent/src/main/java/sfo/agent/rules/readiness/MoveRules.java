@@ -11,6 +11,7 @@ import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.peer.GroupMessage.Beat;
 
 /** Decides whether a group can move to another member now. The conditions are those of an undo. */
@@ -23,9 +24,7 @@ public final class MoveRules {
             return List.of(destinationSilent(to, group));
         }
         if (!beat.get().standingBy()) {
-            return List.of(new Reason(
-                    "DESTINATION-BUSY",
-                    Weight.BLOCKS,
+            return List.of(ReasonCode.DESTINATION_BUSY.blocks(
                     to + " is not a standby: an operation is in progress there",
                     "on " + to + ", run: sfo status " + group));
         }
@@ -35,22 +34,18 @@ public final class MoveRules {
     /** Why the volumes cannot be mirrored to {@code to}. */
     public static List<Reason> mayHoldReplicas(GroupDefinition group, String to, Optional<Beat> beat) {
         if (beat.isEmpty()) {
-            return List.of(new Reason(
-                    "DESTINATION-SILENT", Weight.BLOCKS, to + " is not responding", "start " + to + " and its agent"));
+            return List.of(
+                    ReasonCode.DESTINATION_SILENT.blocks(to + " is not responding", "start " + to + " and its agent"));
         }
         String overwrite = "to discard those writes (they are saved as a split-brain copy), run: sfo group set "
                 + group.name() + " --replica " + to + " --accept-loss";
         return Stream.concat(MaintenanceRules.barred(group, to).stream(), mayReceive(to, beat, group.name()).stream())
-                .map(reason -> reason.weight() == Weight.LOSSY
-                        ? new Reason(reason.code(), reason.weight(), reason.text(), overwrite)
-                        : reason)
+                .map(reason -> reason.weight() == Weight.LOSSY ? reason.withRemedy(overwrite) : reason)
                 .toList();
     }
 
     public static Reason destinationSilent(String to, String group) {
-        return new Reason(
-                "DESTINATION-SILENT",
-                Weight.BLOCKS,
+        return ReasonCode.DESTINATION_SILENT.blocks(
                 to + " is not responding; a move requires it to be online as a standby",
                 "start " + to + " and its agent, then run: sfo move " + group + " --to " + to);
     }
@@ -58,16 +53,14 @@ public final class MoveRules {
     /** See {@link UndoRules#stillJoining}. */
     public static Optional<Reason> stillJoining(String to, List<MemberView> members) {
         return UndoRules.stillJoining(to, members)
-                .map(joining -> new Reason("DESTINATION-BUSY", Weight.BLOCKS, joining.text(), joining.mend()));
+                .map(joining -> ReasonCode.DESTINATION_BUSY.blocks(joining.text(), joining.mend()));
     }
 
     /** One reason for each surveyed agent that is too old for planned moves and maintenance. */
     public static List<Reason> outdated(List<SurveyView> surveys) {
         return surveys.stream()
                 .filter(survey -> !survey.supports(Feature.PLANNED_MOVES))
-                .map(survey -> new Reason(
-                        Prerequisites.UPGRADE_NEEDED,
-                        Weight.BLOCKS,
+                .map(survey -> ReasonCode.UPGRADE_NEEDED.blocks(
                         "the agent on " + survey.appliance()
                                 + " is an older release without planned moves and maintenance",
                         "upgrade the agent on " + survey.appliance()))
@@ -86,9 +79,7 @@ public final class MoveRules {
         String who = active.isEmpty() ? "the active appliance" : "the active appliance " + active;
         return Answer.refused(
                 word + " refused: " + who + " is not responding. No changes were made.",
-                List.of(new Reason(
-                        "MEMBER-SILENT",
-                        Weight.BLOCKS,
+                List.of(ReasonCode.MEMBER_SILENT.blocks(
                         who + " of group " + group + " sends no heartbeats",
                         "start its agent; if the appliance has failed, run: sfo failover " + group)));
     }

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 
@@ -26,9 +27,7 @@ public final class NfsHandleRules {
                             && share.volume().equals(volume.name()));
             if (exported && volume.bySnapshots()) {
                 reasons.add(
-                        new Reason(
-                                "NFS-REMOUNT-NEEDED",
-                                Reason.Weight.WARNS,
+                        ReasonCode.NFS_REMOUNT_NEEDED.warns(
                                 "Volume " + group.name() + "/" + volume.name()
                                         + " is replicated by snapshots. Expect stale file handles on its NFS clients after a failover or undo.",
                                 "remount the exports on each client afterwards, or put them on a mirrored, DRBD or shared-disk volume"));

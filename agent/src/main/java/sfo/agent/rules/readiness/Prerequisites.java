@@ -21,6 +21,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.ShareOptions;
 import sfo.protocol.model.SmbModules;
@@ -28,8 +29,6 @@ import sfo.protocol.model.Volume;
 
 /** Decides which plugins a group needs, and reports what is missing on an appliance with a single install command. */
 public final class Prerequisites {
-    public static final String MISSING = "ADAPTER-LACKS";
-    public static final String UPGRADE_NEEDED = "UPGRADE-NEEDED";
 
     private static final String INSTALL = "apt-get install ";
 
@@ -152,8 +151,7 @@ public final class Prerequisites {
             return olderRelease(group, survey, weight);
         }
         return missing(survey, p -> firstReleaseRequires(group, p.name()) && !uses(group, p.name()), weight)
-                .map(unused -> new Reason(
-                        UPGRADE_NEEDED,
+                .map(unused -> ReasonCode.UPGRADE_NEEDED.as(
                         weight,
                         "the agent on " + survey.appliance()
                                 + " is an older release that requires tools this group does not use: " + unused.text(),
@@ -168,8 +166,7 @@ public final class Prerequisites {
     }
 
     private static Reason olderRelease(SurveyView survey, String what, Weight weight) {
-        return new Reason(
-                UPGRADE_NEEDED,
+        return ReasonCode.UPGRADE_NEEDED.as(
                 weight,
                 "the agent on " + survey.appliance() + " is an older release that rejects " + what,
                 "upgrade the agent on " + survey.appliance());
@@ -233,10 +230,7 @@ public final class Prerequisites {
             }
         }
         String command = packages.isEmpty() ? "sfo plugin list" : INSTALL + String.join(" ", packages);
-        return Optional.of(new Reason(
-                MISSING,
-                weight,
-                appliance + " lacks " + String.join(", ", items),
-                "on " + appliance + ", run: " + command));
+        return Optional.of(ReasonCode.ADAPTER_LACKS.as(
+                weight, appliance + " lacks " + String.join(", ", items), "on " + appliance + ", run: " + command));
     }
 }

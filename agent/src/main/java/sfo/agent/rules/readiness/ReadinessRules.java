@@ -1,9 +1,7 @@
 package sfo.agent.rules.readiness;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -20,25 +18,12 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Nic;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 
 /** Finds every reason why a failover to this appliance would currently be refused or lose data. */
 public final class ReadinessRules {
-    /** A primary that lost its replica without a word acknowledges nothing for longer than this before it goes on alone. */
-    public static final Duration STALLS = Duration.ofSeconds(3);
-    /**
-     * Replicas of one group whose links ended within this of one another are of one instant: the mirror lets clients wait for
-     * longer before it goes on without one of them.
-     */
-    static final Duration TOGETHER = Duration.ofSeconds(8);
-    /** The code of what this host starts by itself, and should not. */
-    public static final String AT_BOOT = "STARTED-AT-BOOT";
-
-    /** The code of what is behind as its volume was made to be, and no more. */
-    public static final String BY_SNAPSHOTS = "BY-SNAPSHOTS";
-
-    private static final String BEHIND = "MIRROR-BEHIND";
-
     private ReadinessRules() {}
 
     /**
@@ -69,9 +54,7 @@ public final class ReadinessRules {
     public static List<Reason> assess(Input in) {
         List<Reason> reasons = new ArrayList<>();
         in.backup()
-                .ifPresent(flaw -> reasons.add(new Reason(
-                        "NO-BACKUP",
-                        Weight.BLOCKS,
+                .ifPresent(flaw -> reasons.add(ReasonCode.NO_BACKUP.blocks(
                         "this appliance has no valid config backup of " + in.from() + ": " + flaw,
                         "run: sfo backup verify; when " + in.from() + " is back online, on " + in.from()
                                 + ", run: sfo backup now")));
@@ -85,9 +68,7 @@ public final class ReadinessRules {
         reasons.addAll(missingNics(in.group(), in.self(), in.devices()));
         Prerequisites.reason(in.self(), in.lacks(), Weight.BLOCKS).ifPresent(reasons::add);
         for (String line : in.startedAtBoot()) {
-            reasons.add(new Reason(
-                    AT_BOOT,
-                    Weight.BLOCKS,
+            reasons.add(ReasonCode.STARTED_AT_BOOT.blocks(
                     "this host is configured to start a resource of the group at boot: " + line,
                     "remove or disable that line"));
         }
@@ -99,9 +80,7 @@ public final class ReadinessRules {
         for (FailoverInterface slot : group.interfaces()) {
             Nic nic = slot.nics().get(appliance);
             if (nic == null || !devices.contains(nic.device())) {
-                reasons.add(new Reason(
-                        "NIC-MISSING",
-                        Weight.BLOCKS,
+                reasons.add(ReasonCode.NIC_MISSING.blocks(
                         "interface " + slot.slot() + " requires NIC "
                                 + (nic == null ? "(none specified)" : nic.device())
                                 + " of " + appliance + ", which does not exist; available NICs: "
@@ -114,7 +93,7 @@ public final class ReadinessRules {
 
     /** Something that the group needs is another's on this host, and stays so. */
     public static Reason taken(String what, String mend) {
-        return new Reason("TAKEN-HERE", Weight.BLOCKS, what, mend);
+        return ReasonCode.TAKEN_HERE.blocks(what, mend);
     }
 
     /** Failover addresses that this host has itself, outside of any group host. */
@@ -138,8 +117,8 @@ public final class ReadinessRules {
         MirrorState state = in.mirrors().get(volume.name());
         String check = "for details, run: sfo cdp show " + in.group().name() + "/" + volume.name();
         if (state == null) {
-            return List.of(new Reason(
-                    "MIRROR-MISSING", Weight.BLOCKS, "this appliance has no record of volume " + volume.name(), check));
+            return List.of(
+                    ReasonCode.MIRROR_MISSING.blocks("this appliance has no record of volume " + volume.name(), check));
         }
         if (!volume.kind().hasReplica() && state.sync() != Sync.FAILED && !ReplicaRules.isMissing(state)) {
             return List.of(); // one disk, which is never behind
@@ -158,9 +137,7 @@ public final class ReadinessRules {
             case CLEAN -> lost(in, volume, state, check);
             case SOLO, BLOCKED, OUTDATED -> List.of(wentOn(in, volume, state));
             default ->
-                List.of(new Reason(
-                        "MIRROR-UNFIT",
-                        Weight.BLOCKS,
+                List.of(ReasonCode.MIRROR_UNFIT.blocks(
                         "the local replica of volume " + volume.name() + " is not usable: it has been " + state.sync()
                                 + " since " + since(state)
                                 + (state.detail().isEmpty() ? "" : " (" + state.detail() + ")"),
@@ -182,15 +159,15 @@ public final class ReadinessRules {
                 end(in, state).ifPresent(end -> ends.put(volume.name(), end));
             }
         }
-        boolean behind = found.stream().anyMatch(reason -> reason.code().equals(BEHIND));
+        boolean behind = ReasonCode.MIRROR_BEHIND.isIn(found);
         if (!behind
                 || ends.isEmpty()
-                || !Collections.min(ends.values()).plus(TOGETHER).isBefore(Collections.max(ends.values()))) {
+                || !Collections.min(ends.values())
+                        .plus(Timings.CONSISTENCY_WINDOW)
+                        .isBefore(Collections.max(ends.values()))) {
             return Optional.empty();
         }
-        return Optional.of(new Reason(
-                "REPLICAS-APART",
-                Weight.LOSSY,
+        return Optional.of(ReasonCode.REPLICAS_APART.lossy(
                 "the local replicas are not crash-consistent with each other: "
                         + ends.entrySet().stream()
                                 .map(end -> end.getKey() + " dates from " + end.getValue())
@@ -211,21 +188,19 @@ public final class ReadinessRules {
 
     /** Between two snapshots a primary acknowledges what no other side has: however it died, that is lost. */
     private static List<Reason> olderThanLost(Input in, Volume volume, MirrorState state) {
-        return List.of(new Reason(
-                state.sync() == Sync.REPLICATING ? BY_SNAPSHOTS : BEHIND,
-                Weight.LOSSY,
-                "the local replica of volume " + volume.name() + " is the snapshot taken at " + since(state)
-                        + ": later writes on " + in.from() + " are missing",
-                "to fail over with the local data, run: sfo failover "
-                        + in.group().name() + " --accept-loss; the missing writes are saved as a split-brain copy on "
-                        + in.from() + " when it returns"));
+        return List.of((state.sync() == Sync.REPLICATING ? ReasonCode.BY_SNAPSHOTS : ReasonCode.MIRROR_BEHIND)
+                .lossy(
+                        "the local replica of volume " + volume.name() + " is the snapshot taken at " + since(state)
+                                + ": later writes on " + in.from() + " are missing",
+                        "to fail over with the local data, run: sfo failover "
+                                + in.group().name()
+                                + " --accept-loss; the missing writes are saved as a split-brain copy on "
+                                + in.from() + " when it returns"));
     }
 
     /** @param alone one of its sides, with the time since when */
     private static Reason wentOn(Input in, Volume volume, MirrorState alone) {
-        return new Reason(
-                BEHIND,
-                Weight.LOSSY,
+        return ReasonCode.MIRROR_BEHIND.lossy(
                 "the local replica of volume " + volume.name() + " is out of date: the primary on " + in.from()
                         + " has been standalone since " + since(alone),
                 "to fail over and lose the writes since then, run: sfo failover "
@@ -249,16 +224,14 @@ public final class ReadinessRules {
                 .anyMatch(s -> s.volume().equals(volume.name()) && (s.sync() == Sync.SOLO || s.sync() == Sync.SYNCING));
         boolean diedThen = in.death()
                 .filter(death -> state.since()
-                        .filter(lost -> !death.isAfter(lost.plus(STALLS)))
+                        .filter(lost -> !death.isAfter(lost.plus(Timings.PROOF_WINDOW)))
                         .isPresent())
                 .filter(death -> in.lastSign().filter(death::isBefore).isEmpty())
                 .isPresent();
         if (diedThen && !saidAlone) {
             return List.of();
         }
-        return List.of(new Reason(
-                BEHIND,
-                Weight.LOSSY,
+        return List.of(ReasonCode.MIRROR_BEHIND.lossy(
                 "the local replica of volume " + volume.name() + " may be missing writes since " + since(state) + ": "
                         + in.from() + " last responded at "
                         + in.lastSign().map(Instant::toString).orElse("an unknown time")
@@ -267,17 +240,6 @@ public final class ReadinessRules {
                                 : ", and there is no proof that it stopped when replication did"),
                 check + "; to fail over with the local data, run: sfo failover "
                         + in.group().name() + " --accept-loss"));
-    }
-
-    /**
-     * Whether a death that is seen now can be told from one when a link broke: not if this appliance booted since, or if an
-     * old loss looks young by a clock that was set back.
-     */
-    public static boolean isDatable(Instant now, Collection<MirrorState> mirrors) {
-        return mirrors.stream()
-                .filter(state -> state.sync() == Sync.LOST || state.sync() == Sync.CLEAN)
-                .noneMatch(state -> state.earlier()
-                        || state.since().filter(now.plus(STALLS)::isBefore).isPresent());
     }
 
     private static String since(MirrorState state) {
@@ -291,14 +253,11 @@ public final class ReadinessRules {
      */
     public static List<Reason> dossier(GroupDefinition group, DossierView dossier, Map<String, String> unguarded) {
         List<Reason> reasons = new ArrayList<>();
-        boolean off = dossier.evidence().stream()
-                .anyMatch(evidence -> evidence.finding().equals("OFF"));
+        boolean off = Finding.OFF.isIn(dossier.evidence());
         for (Volume volume : group.volumes()) {
             String why = unguarded.get(volume.name());
             if (why != null && !off) {
-                reasons.add(new Reason(
-                        "DISK-UNGUARDED",
-                        Weight.BLOCKS,
+                reasons.add(ReasonCode.DISK_UNGUARDED.blocks(
                         "volume " + volume.name() + " is on " + volume.shared().orElseThrow()
                                 + ", which is shared with " + dossier.appliance()
                                 + "; an unresponsive appliance may still be writing, and nothing blocks its writes: "
@@ -310,20 +269,18 @@ public final class ReadinessRules {
             }
         }
         for (EvidenceView evidence : dossier.evidence()) {
-            if (evidence.finding().equals("ALIVE")) {
+            if (Finding.ALIVE.isOf(evidence)) {
                 boolean address = evidence.channel().startsWith("failover address");
-                reasons.add(new Reason(
-                        address ? "ADDRESS-ANSWERS" : "PEER-ALIVE",
-                        Weight.BLOCKS,
-                        evidence.channel() + ": " + evidence.detail(),
-                        "for a planned switchover, run: sfo move " + group.name() + "; if " + dossier.appliance()
-                                + " has failed, power it off, then run: sfo failover " + group.name()));
+                reasons.add((address ? ReasonCode.ADDRESS_ANSWERS : ReasonCode.PEER_ALIVE)
+                        .blocks(
+                                evidence.channel() + ": " + evidence.detail(),
+                                "for a planned switchover, run: sfo move " + group.name() + "; if "
+                                        + dossier.appliance() + " has failed, power it off, then run: sfo failover "
+                                        + group.name()));
             }
         }
-        if (dossier.verdict().equals("UNKNOWN")) {
-            reasons.add(new Reason(
-                    "DEATH-UNPROVED",
-                    Weight.BLOCKS,
+        if (Verdict.UNKNOWN.isOf(dossier)) {
+            reasons.add(ReasonCode.DEATH_UNPROVED.blocks(
                     "cannot confirm that " + dossier.appliance()
                             + " is down: no probe in the liveness report is conclusive",
                     "check this appliance's network cables; or, if you have verified that " + dossier.appliance()

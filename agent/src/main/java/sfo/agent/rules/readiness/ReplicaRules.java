@@ -8,7 +8,7 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Reason;
-import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 import sfo.protocol.model.VolumeKind;
 
@@ -46,16 +46,11 @@ public final class ReplicaRules {
     /** Why a member's replica cannot receive writes until an operator acts. */
     public static Optional<Reason> unusable(String member, MirrorState replica) {
         if (isMissing(replica)) {
-            return Optional.of(new Reason(
-                    "MIRROR-MISSING",
-                    Weight.BLOCKS,
-                    member + " has no replica of volume " + replica.volume(),
-                    rebuildHint(replica.group(), member)));
+            return Optional.of(ReasonCode.MIRROR_MISSING.blocks(
+                    member + " has no replica of volume " + replica.volume(), rebuildHint(replica.group(), member)));
         }
         return replica.sync() == MirrorState.Sync.FAILED
-                ? Optional.of(new Reason(
-                        "MIRROR-FAILED",
-                        Weight.BLOCKS,
+                ? Optional.of(ReasonCode.MIRROR_FAILED.blocks(
                         "volume " + replica.volume() + " on " + member + " has failed: " + replica.detail(),
                         "fix the cause; or, " + rebuildHint(replica.group(), member)))
                 : Optional.empty();
@@ -83,9 +78,7 @@ public final class ReplicaRules {
                                 .filter(volume -> volume.kind().hasReplica())
                                 .isPresent())
                 .findFirst()
-                .map(state -> new Reason(
-                        "MIRROR-BEHIND",
-                        Weight.LOSSY,
+                .map(state -> ReasonCode.MIRROR_BEHIND.lossy(
                         "the local replica of volume " + state.volume() + " is older than claim " + claim.tag()
                                 + ", under which " + claim.appliance() + " may have served alone",
                         "to fail over with the local data, run: sfo failover " + group.name() + " --accept-loss"));
@@ -100,17 +93,13 @@ public final class ReplicaRules {
     public static Optional<Reason> inherentLoss(String group, Volume volume) {
         String remedy = "to fail over, run: sfo failover " + group + " --accept-loss";
         if (volume.bySnapshots()) {
-            return Optional.of(new Reason(
-                    ReadinessRules.BY_SNAPSHOTS,
-                    Weight.LOSSY,
+            return Optional.of(ReasonCode.BY_SNAPSHOTS.lossy(
                     "volume " + volume.name()
                             + " is replicated by snapshots: a failover loses the writes since the last one",
                     remedy));
         }
         return volume.mirrorsAsynchronously()
-                ? Optional.of(new Reason(
-                        "MIRROR-ASYNC",
-                        Weight.LOSSY,
+                ? Optional.of(ReasonCode.MIRROR_ASYNC.lossy(
                         "volume " + volume.name()
                                 + " is mirrored asynchronously: its replica is not crash-consistent, so a failover can lose or damage files, even fsynced ones",
                         remedy))
@@ -125,12 +114,10 @@ public final class ReplicaRules {
     }
 
     /** The time of the replicas' loss can no longer be compared with the time at which {@code from} is found down. */
-    public static Reason clockSetBack(String group, String from) {
-        return new Reason(
-                "MIRROR-BEHIND",
-                Weight.LOSSY,
-                "this appliance's clock was set back after replication stopped, so there is no proof that " + from
-                        + " stopped at the same time",
+    public static Reason lossTimeUnknown(String group, String from) {
+        return ReasonCode.MIRROR_BEHIND.lossy(
+                "this appliance was rebooted or its clock was set back after replication stopped, so there is no proof that "
+                        + from + " stopped at the same time",
                 "to fail over with the local data, run: sfo failover " + group + " --accept-loss");
     }
 }

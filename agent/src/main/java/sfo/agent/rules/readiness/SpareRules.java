@@ -12,6 +12,7 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.peer.GroupMessage.Beat;
 
 /** Decisions about spares: the members of a mirrored group other than the active appliance and its standby. */
@@ -45,10 +46,8 @@ public final class SpareRules {
                 .orElse("bring " + from + " back online");
         return Optional.of(
                 standbyUsable || !isComplete(group, own)
-                        ? new Reason("SPARE", Weight.BLOCKS, text, there)
-                        : new Reason(
-                                "SPARE",
-                                Weight.LOSSY,
+                        ? ReasonCode.SPARE.blocks(text, there)
+                        : ReasonCode.SPARE.lossy(
                                 text + ", and " + self + " has only an older copy",
                                 there + "; if that is impossible, to serve the older copy, run: sfo failover "
                                         + group.name() + " --accept-loss"));
@@ -68,8 +67,11 @@ public final class SpareRules {
                         spare.stream(),
                         found.stream()
                                 .filter(reason -> !blocks
-                                        || !List.of("MIRROR-UNFIT", "MIRROR-BEHIND", "REPLICAS-APART")
-                                                .contains(reason.code())))
+                                        || !ReasonCode.anyOf(
+                                                        ReasonCode.MIRROR_UNFIT,
+                                                        ReasonCode.MIRROR_BEHIND,
+                                                        ReasonCode.REPLICAS_APART)
+                                                .test(reason)))
                 .toList();
     }
 
@@ -94,6 +96,6 @@ public final class SpareRules {
 
     /** A finding about another member, as the active appliance reports it. */
     public static Reason weighed(GroupDefinition group, String member, Reason reason) {
-        return group.isSpare(member) ? new Reason(reason.code(), Weight.WARNS, reason.text(), reason.mend()) : reason;
+        return group.isSpare(member) ? reason.withWeight(Weight.WARNS) : reason;
     }
 }

@@ -13,6 +13,7 @@ import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Step;
@@ -27,16 +28,12 @@ public final class UndoRules {
     /** Why the group cannot be handed to {@code to}; {@code beat} is its last heartbeat, if it is heard. */
     public static List<Reason> mayReturn(String to, Optional<Beat> beat, String group) {
         if (beat.isEmpty()) {
-            return List.of(new Reason(
-                    "HOME-SILENT",
-                    Weight.BLOCKS,
+            return List.of(ReasonCode.HOME_SILENT.blocks(
                     to + " is not responding; an undo requires it to be online as a standby",
                     "start " + to + " and its agent, then run: sfo undo " + group));
         }
         if (!beat.get().standingBy()) {
-            return List.of(new Reason(
-                    "HOME-BUSY",
-                    Weight.BLOCKS,
+            return List.of(ReasonCode.HOME_BUSY.blocks(
                     to + " is not a standby: "
                             + (beat.get().serving() ? "it is serving the group" : "an operation is in progress there"),
                     "on " + to + ", run: sfo status " + group));
@@ -44,9 +41,7 @@ public final class UndoRules {
         List<Reason> reasons = new ArrayList<>();
         for (MirrorState state : beat.get().mirrors()) {
             if (state.sync() == Sync.SOLO) {
-                reasons.add(new Reason(
-                        "MIRROR-DIVERGED",
-                        Weight.LOSSY,
+                reasons.add(ReasonCode.MIRROR_DIVERGED.lossy(
                         "split brain: " + to + " has writes on volume " + state.volume() + " since "
                                 + state.since().map(Object::toString).orElse("an unknown time")
                                 + " that this appliance never received",
@@ -69,9 +64,7 @@ public final class UndoRules {
                 .filter(state -> disabled.contains(state.volume())
                         || home.stream()
                                 .noneMatch(other -> other.volume().equals(state.volume()) && other.sync() == Sync.SOLO))
-                .map(state -> new Reason(
-                        "MIRROR-IDLE",
-                        Weight.BLOCKS,
+                .map(state -> ReasonCode.MIRROR_IDLE.blocks(
                         "volume " + state.volume() + " is not being mirrored: " + state.detail(),
                         "for details, run: sfo cdp show " + state.group() + "/" + state.volume()))
                 .toList();
@@ -86,11 +79,8 @@ public final class UndoRules {
                 .anyMatch(member -> member.state().equals(member.appliance().equals(home) ? "up" : "unreachable"));
         return settled
                 ? Optional.empty()
-                : Optional.of(new Reason(
-                        "HOME-BUSY",
-                        Weight.BLOCKS,
-                        home + " is still joining the cluster",
-                        "try again in a few seconds"));
+                : Optional.of(ReasonCode.HOME_BUSY.blocks(
+                        home + " is still joining the cluster", "try again in a few seconds"));
     }
 
     /** What is still to be mirrored back, for people; empty if both sides have everything. */
@@ -128,9 +118,7 @@ public final class UndoRules {
             GroupDefinition group, String self, List<MirrorState> mirrors, List<String> heard, List<String> broken) {
         List<Reason> reasons = new ArrayList<>();
         for (String what : broken) {
-            reasons.add(new Reason(
-                    "NOT-SERVED",
-                    Weight.WARNS,
+            reasons.add(ReasonCode.NOT_SERVED.warns(
                     what,
                     "servers restart automatically; to restart all of the group's resources, run: sfo resume "
                             + group.name()));
@@ -142,9 +130,7 @@ public final class UndoRules {
                 reasons.add(SpareRules.weighed(
                         group,
                         member,
-                        new Reason(
-                                "MEMBER-SILENT",
-                                Weight.BLOCKS,
+                        ReasonCode.MEMBER_SILENT.blocks(
                                 "appliance " + member + " is not responding",
                                 "if its agent is stopped, on " + member + ", run: systemctl start sfo-agent"
                                         + (replaceable
@@ -155,26 +141,20 @@ public final class UndoRules {
         }
         for (String witness : group.witnesses()) {
             if (!heard.contains(witness)) {
-                reasons.add(new Reason(
-                        "WITNESS-SILENT",
-                        Weight.WARNS,
+                reasons.add(ReasonCode.WITNESS_SILENT.warns(
                         "witness " + witness + " is not responding",
                         "if its agent is stopped, on " + witness + ", run: systemctl start sfo-agent"));
             }
         }
         if (group.former().isPresent()) {
-            reasons.add(new Reason(
-                    "TERMS-CHANGE",
-                    Weight.WARNS,
+            reasons.add(ReasonCode.TERMS_CHANGE.warns(
                     "the group's quorum settings (members, witnesses or lease) are being changed; both the old and the new settings apply until a majority of voters confirms the change",
                     "to check the other voters, run: sfo members; to cancel the change, specify the old settings again with: sfo group set "
                             + group.name()));
         }
         for (MirrorState state : mirrors) {
             if (state.sync() != Sync.REPLICATING) {
-                reasons.add(new Reason(
-                        "MIRROR-BEHIND",
-                        Weight.LOSSY,
+                reasons.add(ReasonCode.MIRROR_BEHIND.lossy(
                         "volume " + state.volume() + " is not up to date on the standby: it has been " + state.sync()
                                 + " since "
                                 + state.since().map(Object::toString).orElse("an unknown time"),

@@ -19,8 +19,6 @@ import sfo.protocol.plan.Step;
  * @param apply replaces {@link Adjustment#apply}
  */
 public record InterfaceRestart(List<Step> close, List<Step> apply) {
-    /** Separates the cause of a failed change from the cause of its failed rollback. */
-    public static final String ROLLBACK_FAILED = "; the rollback also failed: ";
 
     public static InterfaceRestart between(Plan from, Plan to) {
         Set<String> slots = from.steps().stream()

@@ -8,6 +8,6 @@ import sfo.protocol.events.SagaEvent;
  *
  * @param events to be stored atomically
  * @param state the state after those events
- * @param acts effects to perform after the events are stored
+ * @param effects effects to perform after the events are stored
  */
-public record SagaDecision(List<SagaEvent> events, SagaState state, List<SagaEffect> acts) {}
+public record SagaDecision(List<SagaEvent> events, SagaState state, List<SagaEffect> effects) {}

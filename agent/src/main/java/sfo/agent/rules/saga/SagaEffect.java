@@ -40,7 +40,7 @@ public sealed interface SagaEffect {
 
     record TellPermitStored(SagaEvent.Permitted permit) implements SagaEffect {}
 
-    record TellAdjusted(String error) implements SagaEffect {}
+    record TellAdjusted(AdjustResult result) implements SagaEffect {}
 
     record TellEnded() implements SagaEffect {}
 

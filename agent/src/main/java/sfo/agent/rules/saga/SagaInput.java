@@ -51,7 +51,7 @@ public sealed interface SagaInput extends SagaRequest {
     /** What is served is to change to {@code plan}; {@code before} of the steps that it adds. */
     record AdjustPrepared(Plan plan, Map<String, Facts> before, String error) implements SagaInput {}
 
-    record AdjustOver(String error) implements SagaInput {}
+    record AdjustOver(AdjustResult result) implements SagaInput {}
 
     /** Say again how it ended, that it never began, or that everything is released. */
     record Report() implements SagaInput {}

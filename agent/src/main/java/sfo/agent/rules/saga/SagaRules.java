@@ -106,11 +106,15 @@ public final class SagaRules {
             if (error.isEmpty() && changes) {
                 t.store(n -> new SagaEvent.AdjustIntended(n, in.plan(), in.before(), now));
             }
-            t.act(error.isEmpty() && changes ? new SagaEffect.Adjust() : new SagaEffect.TellAdjusted(error));
+            t.act(
+                    error.isEmpty() && changes
+                            ? new SagaEffect.Adjust()
+                            : new SagaEffect.TellAdjusted(AdjustResult.of(error)));
         } else if (input instanceof SagaInput.AdjustOver in) {
             if (state.adjusting().isPresent()) {
-                t.store(n -> new SagaEvent.AdjustEnded(n, in.error().isEmpty(), in.error(), now));
-                t.act(new SagaEffect.TellAdjusted(in.error()));
+                t.store(n -> new SagaEvent.AdjustEnded(
+                        n, in.result().applied(), in.result().error(), now));
+                t.act(new SagaEffect.TellAdjusted(in.result()));
             }
         } else if (input instanceof SagaInput.Report) {
             report(t);
@@ -152,7 +156,7 @@ public final class SagaRules {
                 boolean stored = in.asked()
                         .filter(plan -> Adjustment.between(state.plan(), plan).isNothing())
                         .isPresent();
-                t.act(new SagaEffect.TellAdjusted(stored ? "" : "the journal could not be written"));
+                t.act(new SagaEffect.TellAdjusted(AdjustResult.of(stored ? "" : "the journal could not be written")));
             }
         }
         if (state.opened().isEmpty()) {

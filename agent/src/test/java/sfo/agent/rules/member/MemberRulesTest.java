@@ -11,6 +11,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.group.GroupState;
+import sfo.agent.rules.member.core.Assessment;
+import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.Member;
+import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.core.Moment;
+import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.agent.rules.saga.SagaRequest;
 import sfo.agent.rules.saga.SagaState;
@@ -25,6 +31,7 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.Timings;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.plan.Plan;
 
@@ -65,7 +72,7 @@ class MemberRulesTest {
     }
 
     private static Answer answer(Decision decision) {
-        return decision.acts().stream()
+        return decision.effects().stream()
                 .filter(MemberEffect.Reply.class::isInstance)
                 .map(act -> ((MemberEffect.Reply) act).answer())
                 .findFirst()
@@ -74,7 +81,8 @@ class MemberRulesTest {
 
     @Test
     void refusesFailoverOnClaimOwnerAndSuggestsResume() {
-        Decision decision = decide(heldBy(Sample.claim(1, "b")), Memory.fresh(0), 0, new Input.Wanted("w", failover()));
+        Decision decision =
+                decide(heldBy(Sample.claim(1, "b")), Memory.fresh(0), 0, new Input.Request("w", failover()));
         assertThat(answer(decision).exit()).isEqualTo(ExitCode.REFUSED);
         assertThat(answer(decision).reasons()).extracting(Reason::code).containsExactly("HELD-HERE");
         assertThat(answer(decision).reasons().get(0).mend()).endsWith("sfo resume files");
@@ -84,17 +92,17 @@ class MemberRulesTest {
 
     @Test
     void runsOneOperationAtATime() {
-        Decision first = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Wanted("w1", failover()));
-        assertThat(first.acts()).anyMatch(act -> act instanceof MemberEffect.Assess a && a.prove());
-        Decision second = decide(heldBy(A1), first.memory(), 10, new Input.Wanted("w2", failover()));
+        Decision first = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Request("w1", failover()));
+        assertThat(first.effects()).anyMatch(act -> act instanceof MemberEffect.Assess a && a.prove());
+        Decision second = decide(heldBy(A1), first.memory(), 10, new Input.Request("w2", failover()));
         assertThat(answer(second).exit()).isEqualTo(ExitCode.BUSY);
-        assertThat(second.memory().operation().orElseThrow().wish()).isEqualTo("w1");
+        assertThat(second.memory().operation().orElseThrow().requestId()).isEqualTo("w1");
     }
 
     @Test
     void refusesFailoverWhenPeerRespondsDuringProbe() {
-        Decision begun = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Wanted("w", failover()));
-        Decision heard = decide(heldBy(A1), begun.memory(), 100, new Input.Heard(beat(A1)));
+        Decision begun = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Request("w", failover()));
+        Decision heard = decide(heldBy(A1), begun.memory(), 100, new Input.Received(beat(A1)));
         Assessment dead = new Assessment(Sample.group(), "a", List.of(), Optional.empty());
         Decision refused =
                 decide(heldBy(A1), heard.memory(), 500, new Input.Assessed("w", failover(), Optional.of(dead), ""));
@@ -111,7 +119,7 @@ class MemberRulesTest {
 
     @Test
     void storesDeathProvedByFailover() {
-        Decision begun = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Wanted("w", failover()));
+        Decision begun = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Request("w", failover()));
         Assessment dead =
                 new Assessment(Sample.group(), "a", List.of(), Optional.of(new DossierView("a", "DEAD", List.of())));
         Decision claimed =
@@ -121,7 +129,7 @@ class MemberRulesTest {
 
     @Test
     void refusesFailoverWhenAssessmentFails() {
-        Decision begun = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Wanted("w", failover()));
+        Decision begun = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Request("w", failover()));
         Decision failed = decide(
                 heldBy(A1), begun.memory(), 900, new Input.Assessed("w", failover(), Optional.empty(), "ip hangs"));
         assertThat(answer(failed).exit()).isEqualTo(ExitCode.REFUSED);
@@ -134,71 +142,70 @@ class MemberRulesTest {
         MirrorState lost =
                 new MirrorState("files", "tank", Role.SECONDARY, A1, Sync.LOST, Optional.of(NOON), 0, "link", "");
         Decision decision = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Mirrors(List.of(lost)));
-        assertThat(decision.acts()).contains(new MemberEffect.LookAt(Sample.group(), "a"));
+        assertThat(decision.effects()).contains(new MemberEffect.Probe(Sample.group(), "a"));
         assertThat(decide(heldBy(A1), decision.memory(), 10, new Input.Mirrors(List.of(lost)))
-                        .acts())
+                        .effects())
                 .as("probed once")
-                .noneMatch(MemberEffect.LookAt.class::isInstance);
+                .noneMatch(MemberEffect.Probe.class::isInstance);
     }
 
     @Test
     void storesFirstProofOfDeathUnlessPeerRespondedAfterIt() {
-        Decision dead = decide(heldBy(A1), Memory.fresh(0), 500, new Input.LookedAt("a", true, NOON));
+        Decision dead = decide(heldBy(A1), Memory.fresh(0), 500, new Input.Probed("a", true, NOON));
         assertThat(dead.events()).containsExactly(new GroupEvent.LookedAt(3, "a", true, NOON));
         GroupState known = heldBy(A1).apply(dead.events().get(0));
-        assertThat(decide(known, dead.memory(), 9_000, new Input.LookedAt("a", true, NOON.plusSeconds(9)))
+        assertThat(decide(known, dead.memory(), 9_000, new Input.Probed("a", true, NOON.plusSeconds(9)))
                         .events())
                 .isEmpty();
-        Decision heard = decide(heldBy(A1), Memory.fresh(0), 100, new Input.Heard(beat(A1)));
-        Decision late = decide(heldBy(A1), heard.memory(), 500, new Input.LookedAt("a", true, NOON));
+        Decision heard = decide(heldBy(A1), Memory.fresh(0), 100, new Input.Received(beat(A1)));
+        Decision late = decide(heldBy(A1), heard.memory(), 500, new Input.Probed("a", true, NOON));
         assertThat(late.events()).isEmpty();
-        assertThat(late.acts())
+        assertThat(late.effects())
                 .as("the last heartbeat may have been delayed, so the probe is repeated")
-                .contains(new MemberEffect.ExpectWord("a", 1_300));
+                .contains(new MemberEffect.ExpectHeartbeat("a", 1_300));
     }
 
     @Test
     void storesReturnOfDeadPeerOnce() {
         GroupState dead = heldBy(A1).apply(new GroupEvent.LookedAt(3, "a", true, NOON));
-        Decision back = decide(dead, Memory.fresh(0), 60_000, new Input.Heard(beat(A1)));
+        Decision back = decide(dead, Memory.fresh(0), 60_000, new Input.Received(beat(A1)));
         assertThat(back.events()).containsExactly(new GroupEvent.LookedAt(4, "a", false, NOON.plusSeconds(60)));
-        assertThat(decide(dead.apply(back.events().get(0)), back.memory(), 61_000, new Input.Heard(beat(A1)))
+        assertThat(decide(dead.apply(back.events().get(0)), back.memory(), 61_000, new Input.Received(beat(A1)))
                         .events())
                 .isEmpty();
     }
 
     @Test
     void dropsHeartbeatOfSilentPeer() {
-        Decision heard = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Heard(beat(A1)));
-        long silent = MemberRules.SILENT.plus(Duration.ofMillis(1)).toMillis();
+        Decision heard = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Received(beat(A1)));
+        long silent = Timings.SILENT.plus(Duration.ofMillis(1)).toMillis();
         Decision tick = decide(heldBy(A1), heard.memory(), silent, new Input.Tick());
         assertThat(tick.events()).containsExactly(new GroupEvent.FellSilent(3, "a", NOON));
-        assertThat(tick.memory().beats()).isEmpty();
+        assertThat(tick.memory().liveness().heartbeats()).isEmpty();
     }
 
     @Test
     void probesSilentActiveApplianceUntilItRespondsOrIsDead() {
-        Decision heard = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Heard(beat(A1)));
-        assertThat(heard.acts()).anyMatch(MemberEffect.ExpectWord.class::isInstance);
-        Decision missed = decide(heldBy(A1), heard.memory(), 1_300, new Input.NoWord("a"));
-        assertThat(missed.acts()).containsExactly(new MemberEffect.LookAt(Sample.group(), "a"));
+        Decision heard = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Received(beat(A1)));
+        assertThat(heard.effects()).anyMatch(MemberEffect.ExpectHeartbeat.class::isInstance);
+        Decision missed = decide(heldBy(A1), heard.memory(), 1_300, new Input.HeartbeatMissed("a"));
+        assertThat(missed.effects()).containsExactly(new MemberEffect.Probe(Sample.group(), "a"));
         Instant began = NOON.plusMillis(1_300);
-        Decision alive = decide(heldBy(A1), missed.memory(), 1_800, new Input.LookedAt("a", false, began));
-        assertThat(alive.acts()).hasSize(1).allMatch(MemberEffect.ExpectWord.class::isInstance);
-        Decision dead = decide(heldBy(A1), missed.memory(), 1_800, new Input.LookedAt("a", true, began));
+        Decision alive = decide(heldBy(A1), missed.memory(), 1_800, new Input.Probed("a", false, began));
+        assertThat(alive.effects()).hasSize(1).allMatch(MemberEffect.ExpectHeartbeat.class::isInstance);
+        Decision dead = decide(heldBy(A1), missed.memory(), 1_800, new Input.Probed("a", true, began));
         assertThat(dead.events()).containsExactly(new GroupEvent.LookedAt(3, "a", true, began));
-        assertThat(dead.acts())
+        assertThat(dead.effects())
                 .as("a may still be alive but unable to receive")
-                .contains(new MemberEffect.ExpectWord("a", 1_300));
-        Decision later =
-                decide(heldBy(A1), missed.memory(), 10_400, new Input.LookedAt("a", true, NOON.plusSeconds(10)));
-        assertThat(later.acts()).noneMatch(MemberEffect.ExpectWord.class::isInstance);
+                .contains(new MemberEffect.ExpectHeartbeat("a", 1_300));
+        Decision later = decide(heldBy(A1), missed.memory(), 10_400, new Input.Probed("a", true, NOON.plusSeconds(10)));
+        assertThat(later.effects()).noneMatch(MemberEffect.ExpectHeartbeat.class::isInstance);
     }
 
     @Test
     void expectsHeartbeatAsSoonAsClaimIsKnown() {
-        Decision heard = decide(heldBy(Sample.claim(1, "b")), Memory.fresh(0), 0, new Input.Heard(beat(A2)));
-        assertThat(heard.acts()).contains(new MemberEffect.ExpectWord("a", 1_300));
+        Decision heard = decide(heldBy(Sample.claim(1, "b")), Memory.fresh(0), 0, new Input.Received(beat(A2)));
+        assertThat(heard.effects()).contains(new MemberEffect.ExpectHeartbeat("a", 1_300));
     }
 
     @Test
@@ -212,7 +219,7 @@ class MemberRulesTest {
         Memory memory = decide(serving, Memory.fresh(0), 0, new Input.Mirrors(List.of(alone)))
                 .memory();
         memory = decide(serving, memory, 0, home(mine, 0)).memory();
-        memory = decide(serving, memory, 0, new Input.Wanted("w", undo)).memory();
+        memory = decide(serving, memory, 0, new Input.Request("w", undo)).memory();
         Decision tick = decide(serving, memory, 0, new Input.Tick());
         // the copy stalls after a minute
         for (int seconds = 1; answers(tick) == 0 && seconds < 100; seconds++) {
@@ -222,7 +229,7 @@ class MemberRulesTest {
             assertThat(answers(tick)).as("after %d s", seconds).isEqualTo(seconds > 80 ? 1 : 0);
         }
         assertThat(answer(tick).text()).contains("resync to a", "for 21 s");
-        assertThat(tick.acts()).contains(new MemberEffect.AcceptLoss(false));
+        assertThat(tick.effects()).contains(new MemberEffect.AcceptLoss(false));
     }
 
     @Test
@@ -230,34 +237,36 @@ class MemberRulesTest {
         GroupState serving = heldBy(MINE).apply(new GroupEvent.Serving(3, "files-2", "boot", NOON));
         MemberEffect look = new MemberEffect.Saga("files-2", new SagaRequest.Look());
         Decision early = decide(serving, Memory.fresh(0), 4_900, new Input.Tick());
-        assertThat(early.acts()).doesNotContain(look);
+        assertThat(early.effects()).doesNotContain(look);
         Decision first = decide(serving, early.memory(), 5_100, new Input.Tick());
-        assertThat(first.acts()).contains(look);
-        assertThat(decide(serving, first.memory(), 20_000, new Input.Tick()).acts())
+        assertThat(first.effects()).contains(look);
+        assertThat(decide(serving, first.memory(), 20_000, new Input.Tick()).effects())
                 .doesNotContain(look);
         assertThat(decide(heldBy(MINE), early.memory(), 40_000, new Input.Tick())
-                        .acts())
+                        .effects())
                 .as("not probed while not serving")
                 .doesNotContain(look);
 
         Decision broken = decide(
-                serving, first.memory(), 20_000, new Input.SagaLooked("files-2", List.of("1 NFS exports: gone")));
-        assertThat(broken.acts()).containsExactly(new MemberEffect.Warn("group files: 1 NFS exports: gone"));
-        assertThat(broken.memory().broken()).containsExactly("1 NFS exports: gone");
+                serving, first.memory(), 20_000, new Input.ResourcesProbed("files-2", List.of("1 NFS exports: gone")));
+        assertThat(broken.effects()).containsExactly(new MemberEffect.Warn("group files: 1 NFS exports: gone"));
+        assertThat(broken.memory().monitor().faults()).containsExactly("1 NFS exports: gone");
         Decision again = decide(serving, broken.memory(), 25_100, new Input.Tick());
-        assertThat(again.acts()).contains(look);
-        Decision well = decide(serving, again.memory(), 25_200, new Input.SagaLooked("files-2", List.of()));
-        assertThat(well.acts()).containsExactly(new MemberEffect.Warn("group files: all resources are online again"));
-        assertThat(decide(serving, well.memory(), 26_000, new Input.SagaLooked("files-1", List.of("old")))
+        assertThat(again.effects()).contains(look);
+        Decision well = decide(serving, again.memory(), 25_200, new Input.ResourcesProbed("files-2", List.of()));
+        assertThat(well.effects())
+                .containsExactly(new MemberEffect.Warn("group files: all resources are online again"));
+        assertThat(decide(serving, well.memory(), 26_000, new Input.ResourcesProbed("files-1", List.of("old")))
                         .memory()
-                        .broken())
+                        .monitor()
+                        .faults())
                 .isEmpty();
 
         Memory ended =
                 decide(serving, well.memory(), 30_000, new Input.ServerEnded()).memory();
-        assertThat(decide(serving, well.memory(), 30_100, new Input.Tick()).acts())
+        assertThat(decide(serving, well.memory(), 30_100, new Input.Tick()).effects())
                 .doesNotContain(look);
-        assertThat(decide(serving, ended, 30_100, new Input.Tick()).acts()).contains(look);
+        assertThat(decide(serving, ended, 30_100, new Input.Tick()).effects()).contains(look);
     }
 
     @Test
@@ -267,13 +276,13 @@ class MemberRulesTest {
                 .apply(new GroupEvent.OperationEnded(4, "files-2", "DONE", NOON))
                 .apply(new GroupEvent.Serving(5, "files-2", "boot", NOON));
         OperatorRequest resume = new OperatorRequest.Resume(new Requests.Operator(0, "root", ""));
-        Decision well = decide(serving, Memory.fresh(0), 0, new Input.Wanted("w", resume));
+        Decision well = decide(serving, Memory.fresh(0), 0, new Input.Request("w", resume));
         assertThat(answer(well).exit()).isEqualTo(ExitCode.REFUSED);
 
         Decision broken =
-                decide(serving, Memory.fresh(0), 0, new Input.SagaLooked("files-2", List.of("volume tank: gone")));
-        Decision down = decide(serving, broken.memory(), 10, new Input.Wanted("w", resume));
-        assertThat(down.acts())
+                decide(serving, Memory.fresh(0), 0, new Input.ResourcesProbed("files-2", List.of("volume tank: gone")));
+        Decision down = decide(serving, broken.memory(), 10, new Input.Request("w", resume));
+        assertThat(down.effects())
                 .contains(new MemberEffect.Saga("files-2", new SagaInput.Release("stopped for a restart")));
         GroupState going = after(serving, down);
         assertThat(going.openOperation()).contains("files-2");
@@ -310,9 +319,9 @@ class MemberRulesTest {
     }
 
     private static boolean isGiven(GroupState state, Memory memory, long millis) {
-        return decide(state, memory, millis, new Input.Wanted("w", failover())).acts().stream()
+        return decide(state, memory, millis, new Input.Request("w", failover())).effects().stream()
                 .filter(MemberEffect.Assess.class::isInstance)
-                .map(act -> ((MemberEffect.Assess) act).given())
+                .map(act -> ((MemberEffect.Assess) act).justHandedOver())
                 .findFirst()
                 .orElseThrow();
     }
@@ -324,7 +333,7 @@ class MemberRulesTest {
     }
 
     private static List<String> opened(Decision decision) {
-        return decision.acts().stream()
+        return decision.effects().stream()
                 .filter(a -> a instanceof MemberEffect.Saga s && s.order() instanceof SagaRequest.Open)
                 .map(a -> ((MemberEffect.Saga) a).saga())
                 .toList();
@@ -338,7 +347,7 @@ class MemberRulesTest {
     }
 
     private static long answers(Decision decision) {
-        return decision.acts().stream()
+        return decision.effects().stream()
                 .filter(MemberEffect.Reply.class::isInstance)
                 .count();
     }
@@ -346,39 +355,39 @@ class MemberRulesTest {
     private static Input home(Claim claim, int copied) {
         MirrorState alone = new MirrorState(
                 "files", "tank", Role.IDLE, A1, Sync.SOLO, Optional.of(NOON), 0, "", copied + " of 900 MiB");
-        return new Input.Heard(new GroupMessage.Beat(
+        return new Input.Received(new GroupMessage.Beat(
                 "a", "files", "boot-a", 1, claim, false, true, List.of(alone), List.of(), "mark", Map.of(), false));
     }
 
     @Test
     void expectsHeartbeatFromActiveApplianceAtStartup() {
         Decision started = decide(heldBy(A1), Memory.fresh(0), 0, new Input.JournalRead());
-        assertThat(started.acts()).contains(new MemberEffect.ExpectWord("a", 1_300));
+        assertThat(started.effects()).contains(new MemberEffect.ExpectHeartbeat("a", 1_300));
     }
 
     @Test
     void storesHigherClaimBeforeActingOnIt() {
-        Decision decision = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Heard(beat(A2)));
+        Decision decision = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Received(beat(A2)));
         assertThat(decision.events()).hasSize(1);
-        assertThat(decision.acts().get(0)).isInstanceOf(MemberEffect.TellStanding.class);
+        assertThat(decision.effects().get(0)).isInstanceOf(MemberEffect.PublishStanding.class);
     }
 
     @Test
     void abstainsInUnknownActiveGroupUntilAllPeersRespond() {
-        Decision heard = decide(GroupState.EMPTY, Memory.fresh(0), 0, new Input.Heard(beat(A2)));
-        assertThat(heard.acts())
+        Decision heard = decide(GroupState.EMPTY, Memory.fresh(0), 0, new Input.Received(beat(A2)));
+        assertThat(heard.effects())
                 .containsExactly(new MemberEffect.Send("a", new GroupMessage.AskDefinition("b", "files")));
         GroupMessage told = new GroupMessage.Definition("a", "files", Sample.group(), A2);
-        Decision again = decide(GroupState.EMPTY, heard.memory(), 10, new Input.Heard(told));
+        Decision again = decide(GroupState.EMPTY, heard.memory(), 10, new Input.Received(told));
         GroupState knows = after(GroupState.EMPTY, again);
         assertThat(knows.claim()).isEqualTo(A2);
         assertThat(knows.abstains()).isTrue();
 
         Claim next = Sample.claim(3, "a");
         Decision asked =
-                decide(knows, again.memory(), 20, new Input.Heard(new GroupMessage.Propose("a", "files", next)));
+                decide(knows, again.memory(), 20, new Input.Received(new GroupMessage.Propose("a", "files", next)));
         assertThat(asked.events()).isEmpty();
-        assertThat(asked.acts())
+        assertThat(asked.effects())
                 .containsExactly(
                         new MemberEffect.Send("a", new GroupMessage.Acknowledge("b", "files", next, Claim.NONE)));
 
@@ -395,7 +404,7 @@ class MemberRulesTest {
                 "mark",
                 Map.of("b", B.incarnation() + 30_000_000),
                 false);
-        Decision caught = decide(knows, asked.memory(), 40, new Input.Heard(fresh));
+        Decision caught = decide(knows, asked.memory(), 40, new Input.Received(fresh));
         assertThat(after(knows, caught).abstains()).isFalse();
     }
 
@@ -407,7 +416,7 @@ class MemberRulesTest {
         GroupState abstains = after(heldBy(A1), started);
         assertThat(abstains.abstains()).isTrue();
         OperatorRequest resolve = new OperatorRequest.Resolve(new Requests.Operator(0, "root", ""));
-        Decision resolved = decide(abstains, started.memory(), 10, new Input.Wanted("w", resolve));
+        Decision resolved = decide(abstains, started.memory(), 10, new Input.Request("w", resolve));
         assertThat(answer(resolved).exit()).isEqualTo(ExitCode.DONE);
         GroupState votes = after(abstains, resolved);
         assertThat(votes.abstains()).isFalse();
@@ -430,7 +439,8 @@ class MemberRulesTest {
         assertThat(kept.events()).isEmpty();
 
         OperatorRequest.Resolve resolve = new OperatorRequest.Resolve(new Requests.Operator(0, "root", ""));
-        Decision closed = decide(open, Memory.fresh(0), 10, new Input.SagaIs("w", resolve, "files-2", SagaState.EMPTY));
+        Decision closed =
+                decide(open, Memory.fresh(0), 10, new Input.SagaRead("w", resolve, "files-2", SagaState.EMPTY));
         assertThat(answer(closed).exit()).isEqualTo(ExitCode.DONE);
         GroupState after = after(open, closed);
         assertThat(after.openOperation()).isEmpty();
@@ -460,22 +470,22 @@ class MemberRulesTest {
     void ignoresOwnHeartbeat() {
         GroupMessage.Beat own = new GroupMessage.Beat(
                 "b", "files", "boot", 1, A2, true, false, List.of(), List.of(), "mark", Map.of(), false);
-        Decision decision = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Heard(own));
+        Decision decision = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Received(own));
         assertThat(decision.events()).isEmpty();
-        assertThat(decision.acts()).isEmpty();
+        assertThat(decision.effects()).isEmpty();
     }
 
     @Test
     void pointsToStatusWhenJournalWriteFails() {
         MemberEffect.Reply done = new MemberEffect.Reply("w", Answer.of(ExitCode.DONE, "b serves"));
-        MemberEffect.KeepMirror mirror = new MemberEffect.KeepMirror("m", Sample.volume("tank"), true);
+        MemberEffect.SetMirroring mirror = new MemberEffect.SetMirroring("m", Sample.volume("tank"), true);
         Decision lost =
-                new Decision(Memory.fresh(0), List.of(), List.of(done, new MemberEffect.TellStanding(), mirror));
+                new Decision(Memory.fresh(0), List.of(), List.of(done, new MemberEffect.PublishStanding(), mirror));
         Member b = OneMember.of("b", Sample.group(), Sample.claim(1, "a")).me;
         Answer where = Answer.of(
                 ExitCode.NEEDS_ATTENTION,
                 "the journal could not be written; to check the result of the operation, run: sfo status files");
-        assertThat(MemberRules.unsaid(b, lost))
+        assertThat(lost.repliesIfLost(b.group()))
                 .containsExactly(new MemberEffect.Reply("w", where), new MemberEffect.Reply("m", where));
     }
 }

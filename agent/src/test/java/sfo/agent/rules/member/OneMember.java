@@ -12,7 +12,16 @@ import sfo.agent.rules.Sample;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.group.GroupState;
+import sfo.agent.rules.member.change.ChangeState;
+import sfo.agent.rules.member.core.Assessment;
+import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.Member;
+import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.core.Moment;
+import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.failover.FailoverState;
 import sfo.agent.rules.readiness.PeerResponse;
+import sfo.agent.rules.saga.AdjustResult;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.agent.rules.saga.SagaRequest;
 import sfo.agent.rules.saga.SagaState;
@@ -35,35 +44,35 @@ import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
 /** Test fixture: one member of group "files", with its journal and memory, fed one input at a time. */
-final class OneMember {
-    static final Operator ROOT = new Operator(1000, "root", "typed by hand");
+public final class OneMember {
+    public static final Operator ROOT = new Operator(1000, "root", "typed by hand");
 
-    Member me;
-    GroupState state = GroupState.EMPTY;
-    Memory memory = Memory.fresh(0);
+    public Member me;
+    public GroupState state = GroupState.EMPTY;
+    public Memory memory = Memory.fresh(0);
     /** Monotonic time, and wall-clock time since noon. */
-    long millis;
+    public long millis;
 
     private Duration off = Duration.ZERO;
     /** The last response from each appliance on channels other than heartbeats. */
-    final Map<String, Instant> seen = new HashMap<>();
+    public final Map<String, Instant> seen = new HashMap<>();
 
     private Decision last = new Decision(memory, List.of(), List.of());
     private int moments;
 
-    OneMember(String self) {
+    public OneMember(String self) {
         me = new Member("files", self, "boot", Optional.empty(), "run:", (group, volume) -> "/srv/" + volume);
     }
 
     /** A member that knows the group and its claim. */
-    static OneMember of(String self, GroupDefinition group, Claim claim) {
+    public static OneMember of(String self, GroupDefinition group, Claim claim) {
         return new OneMember(self)
                 .stored(n -> new GroupEvent.Defined(n, group, Sample.NOON))
                 .stored(n -> new GroupEvent.ClaimKnown(n, claim, "before", Sample.NOON));
     }
 
     /** A member that serves the group, with a saga named after the claim's generation. */
-    static OneMember serving(String self, GroupDefinition group, Claim claim) {
+    public static OneMember serving(String self, GroupDefinition group, Claim claim) {
         String saga = "files-" + claim.generation();
         return of(self, group, claim)
                 .stored(n -> new GroupEvent.OperationOpened(n, saga, Optional.empty(), Sample.NOON))
@@ -71,57 +80,57 @@ final class OneMember {
                 .stored(n -> new GroupEvent.OperationEnded(n, saga, "DONE", Sample.NOON));
     }
 
-    OneMember stored(LongFunction<GroupEvent> event) {
+    public OneMember stored(LongFunction<GroupEvent> event) {
         state = state.apply(event.apply(state.ordinal() + 1));
         return this;
     }
 
     /** Simulates a lost journal. */
-    OneMember forgetful() {
+    public OneMember forgetful() {
         return stored(n -> new GroupEvent.Abstained(n, "its journal was lost", Sample.NOON));
     }
 
-    OneMember booted(String boot) {
+    public OneMember booted(String boot) {
         me = new Member(me.group(), me.self(), boot, me.repaired(), me.incarnation(), me.mounts());
         return this;
     }
 
-    OneMember repaired(Instant at) {
+    public OneMember repaired(Instant at) {
         me = new Member(me.group(), me.self(), me.boot(), Optional.of(at), me.incarnation(), me.mounts());
         return this;
     }
 
     /** Configures a fence device for the appliance. */
-    OneMember fences(String appliance, String agent) {
+    public OneMember fences(String appliance, String agent) {
         Map<String, String> fences = Map.of(appliance, agent);
         me = new Member(me.group(), me.self(), me.boot(), me.repaired(), me.incarnation(), me.mounts(), fences);
         return this;
     }
 
     /** Simulates an agent restart, which clears the in-memory state. */
-    OneMember restarted() {
+    public OneMember restarted() {
         memory = Memory.fresh(millis * 1_000_000);
         return this;
     }
 
-    OneMember at(long newMillis) {
+    public OneMember at(long newMillis) {
         millis = newMillis;
         return this;
     }
 
     /** Offsets the wall clock from now on. The monotonic clock is unaffected. */
-    OneMember clockSet(Duration by) {
+    public OneMember clockSet(Duration by) {
         off = by;
         return this;
     }
 
-    Instant wall() {
+    public Instant wall() {
         return Sample.NOON.plusMillis(millis).plus(off);
     }
 
     // --- inputs
 
-    OneMember on(Input input) {
+    public OneMember on(Input input) {
         String moment = me.self() + "-" + moments++;
         Map<String, PeerResponse> signs = new HashMap<>();
         seen.forEach((from, at) -> signs.put(
@@ -132,58 +141,58 @@ final class OneMember {
         return this;
     }
 
-    OneMember hears(GroupMessage message) {
-        return on(new Input.Heard(message));
+    public OneMember hears(GroupMessage message) {
+        return on(new Input.Received(message));
     }
 
-    OneMember tick() {
+    public OneMember tick() {
         return on(new Input.Tick());
     }
 
     /** Submits an operator request with the ID "w". */
-    OneMember wants(OperatorRequest what) {
-        return on(new Input.Wanted("w", what));
+    public OneMember wants(OperatorRequest what) {
+        return on(new Input.Request("w", what));
     }
 
     /** Ends the pending adjustment of the serving saga. An empty error means success. */
-    OneMember adjusted(String saga, String error) {
-        Operation.Stage.Adjusting stage =
-                (Operation.Stage.Adjusting) memory.operation().orElseThrow().stage();
-        return on(new Input.SagaAdjusted(saga, stage.id(), error));
+    public OneMember adjusted(String saga, String error) {
+        ChangeState.Adjusting stage =
+                (ChangeState.Adjusting) memory.operation().orElseThrow().stage();
+        return on(new Input.SagaAdjusted(saga, stage.id(), AdjustResult.of(error)));
     }
 
-    OneMember ended(String saga, SagaState how) {
+    public OneMember ended(String saga, SagaState how) {
         return on(new Input.SagaEnded(saga, how));
     }
 
     /** Ends a saga of this member that took over from appliance {@code from}. */
-    OneMember ended(String saga, Kind kind, String from, Outcome outcome, String why) {
+    public OneMember ended(String saga, Kind kind, String from, Outcome outcome, String why) {
         return ended(saga, over(saga(saga, kind, from), outcome, why));
     }
 
     // --- results of the last decision
 
-    List<GroupEvent> events() {
+    public List<GroupEvent> events() {
         return last.events();
     }
 
-    List<MemberEffect> acts() {
-        return last.acts();
+    public List<MemberEffect> effects() {
+        return last.effects();
     }
 
-    <A extends MemberEffect> List<A> acts(Class<A> kind) {
-        return last.acts().stream().filter(kind::isInstance).map(kind::cast).toList();
+    public <A extends MemberEffect> List<A> effects(Class<A> kind) {
+        return last.effects().stream().filter(kind::isInstance).map(kind::cast).toList();
     }
 
     /** The messages sent, except heartbeats. */
-    List<MemberEffect.Send> sent() {
-        return acts(MemberEffect.Send.class).stream()
+    public List<MemberEffect.Send> sent() {
+        return effects(MemberEffect.Send.class).stream()
                 .filter(send -> !(send.message() instanceof Beat))
                 .toList();
     }
 
     /** The claim proposed to each appliance. */
-    Map<String, Claim> proposed() {
+    public Map<String, Claim> proposed() {
         Map<String, Claim> all = new TreeMap<>();
         for (MemberEffect.Send send : sent()) {
             if (send.message() instanceof GroupMessage.Propose propose) {
@@ -194,33 +203,35 @@ final class OneMember {
     }
 
     /** The claim for which this member is requesting votes. */
-    Claim voting() {
-        return ((Operation.Stage.Voting) memory.operation().orElseThrow().stage()).claim();
+    public Claim voting() {
+        return ((FailoverState.Voting) memory.operation().orElseThrow().stage())
+                .ballot()
+                .claim();
     }
 
     /** The last heartbeat sent to an appliance. */
-    Beat beat(String to) {
-        return acts(MemberEffect.Send.class).stream()
+    public Beat beat(String to) {
+        return effects(MemberEffect.Send.class).stream()
                 .filter(send -> send.to().equals(to) && send.message() instanceof Beat)
                 .map(send -> (Beat) send.message())
                 .reduce((one, next) -> next)
                 .orElseThrow();
     }
 
-    Optional<Answer> answered() {
-        List<MemberEffect.Reply> replies = acts(MemberEffect.Reply.class);
-        if (replies.size() > 1 || replies.stream().anyMatch(r -> !r.wish().equals("w"))) {
-            throw new AssertionError("one answer to one wish: " + replies);
+    public Optional<Answer> answered() {
+        List<MemberEffect.Reply> replies = effects(MemberEffect.Reply.class);
+        if (replies.size() > 1 || replies.stream().anyMatch(r -> !r.requestId().equals("w"))) {
+            throw new AssertionError("expected one answer: " + replies);
         }
         return replies.stream().map(MemberEffect.Reply::answer).findFirst();
     }
 
-    Answer answer() {
-        return answered().orElseThrow(() -> new AssertionError("no answer among " + acts()));
+    public Answer answer() {
+        return answered().orElseThrow(() -> new AssertionError("no answer among " + effects()));
     }
 
     /** The text of the NO-MAJORITY refusal. */
-    String noMajority() {
+    public String noMajority() {
         Answer refused = answer();
         if (refused.exit() != ExitCode.REFUSED
                 || refused.reasons().size() != 1
@@ -230,19 +241,19 @@ final class OneMember {
         return refused.reasons().get(0).text();
     }
 
-    List<Progress> shown() {
-        return acts(MemberEffect.Show.class).stream()
-                .map(MemberEffect.Show::news)
+    public List<Progress> shown() {
+        return effects(MemberEffect.Show.class).stream()
+                .map(MemberEffect.Show::progress)
                 .toList();
     }
 
     /** The commands sent to sagas, with the saga names. */
-    List<MemberEffect.Saga> orders() {
-        return acts(MemberEffect.Saga.class);
+    public List<MemberEffect.Saga> orders() {
+        return effects(MemberEffect.Saga.class);
     }
 
     /** The {@link SagaInput} messages sent to a saga. */
-    List<SagaInput> told(String saga) {
+    public List<SagaInput> told(String saga) {
         return orders().stream()
                 .filter(order -> order.saga().equals(saga) && order.order() instanceof SagaInput)
                 .map(order -> (SagaInput) order.order())
@@ -250,53 +261,53 @@ final class OneMember {
     }
 
     /** The one saga that was opened, with its request. */
-    Opening opened() {
+    public Opening opened() {
         List<Opening> all = orders().stream()
                 .filter(order -> order.order() instanceof SagaRequest.Open)
                 .map(order -> new Opening(order.saga(), (SagaRequest.Open) order.order()))
                 .toList();
         if (all.size() != 1) {
-            throw new AssertionError("one saga is opened: " + all);
+            throw new AssertionError("expected one new saga: " + all);
         }
         return all.get(0);
     }
 
-    record Opening(String saga, SagaRequest.Open order) {}
+    public record Opening(String saga, SagaRequest.Open order) {}
 
-    Standing standing() {
+    public Standing standing() {
         return GroupRules.standing(state, me.self(), me.boot());
     }
 
-    String waitsFor() {
-        return MemberRules.waitsFor(me, state, memory, millis * 1_000_000);
+    public String waitsFor() {
+        return MemberStatus.waitsFor(me, state, memory, millis * 1_000_000);
     }
 
     // --- requests, sagas, peers
 
-    static OperatorRequest.Failover failover() {
+    public static OperatorRequest.Failover failover() {
         return failover(Optional.empty());
     }
 
-    static OperatorRequest.Failover failover(Optional<String> override) {
+    public static OperatorRequest.Failover failover(Optional<String> override) {
         return failover(Optional.empty(), override);
     }
 
-    static OperatorRequest.Failover failover(Optional<String> from, Optional<String> override) {
+    public static OperatorRequest.Failover failover(Optional<String> from, Optional<String> override) {
         return new OperatorRequest.Failover(
                 new Requests.Failover("files", from, Optional.empty(), Optional.empty(), override, false, false), ROOT);
     }
 
     /** Completes the failover's assessment with no blocking reasons. */
-    OneMember proved(OperatorRequest.Failover wish, String from) {
-        return proved(wish, new Assessment(state.definition().orElseThrow(), from, List.of(), Optional.empty()));
+    public OneMember proved(OperatorRequest.Failover request, String from) {
+        return proved(request, new Assessment(state.definition().orElseThrow(), from, List.of(), Optional.empty()));
     }
 
-    OneMember proved(OperatorRequest.Failover wish, Assessment assessment) {
-        return on(new Input.Assessed("w", wish, Optional.of(assessment), ""));
+    public OneMember proved(OperatorRequest.Failover request, Assessment assessment) {
+        return on(new Input.Assessed("w", request, Optional.of(assessment), ""));
     }
 
     /** A running saga of this member. */
-    SagaState saga(String id, Kind kind, String from) {
+    public SagaState saga(String id, Kind kind, String from) {
         Resource.OpenInterface open = new Resource.OpenInterface("files", Sample.slot("fo0"), me.self(), List.of());
         Step last = new Step("open.fo0", Phase.OPEN, open, List.of(), 1000, true);
         Plan plan = new Plan("files", me.self(), from, List.of(last));
@@ -304,7 +315,7 @@ final class OneMember {
                 1, id, kind, plan, state.claim(), me.boot(), "root", "", Optional.empty(), Sample.NOON));
     }
 
-    static SagaState over(SagaState saga, Outcome outcome, String why) {
+    public static SagaState over(SagaState saga, Outcome outcome, String why) {
         SagaState turned = outcome == Outcome.UNDONE
                 ? saga.apply(new SagaEvent.TurnedBack(saga.ordinal() + 1, why, Sample.NOON))
                 : saga;
@@ -312,12 +323,12 @@ final class OneMember {
     }
 
     /** A fresh heartbeat from a standby with the same claim and definition version. */
-    Beat standsBy(String from) {
+    public Beat standsBy(String from) {
         return fresh(Sample.standingBy(from, state.claim()));
     }
 
     /** A copy of the heartbeat that acknowledges a current heartbeat of this member. */
-    Beat fresh(Beat beat) {
+    public Beat fresh(Beat beat) {
         return new Beat(
                 beat.from(),
                 beat.group(),

@@ -10,6 +10,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.group.GroupState;
+import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.Member;
+import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.core.Moment;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.peer.GroupMessage;
 
@@ -29,22 +33,22 @@ class UnstorableTest {
     }
 
     private static Input beat() {
-        return new Input.Heard(new GroupMessage.Beat(
+        return new Input.Received(new GroupMessage.Beat(
                 "a", "files", "boot-a", 3, HELD.claim(), true, false, List.of(), List.of(), "mark", Map.of(), false));
     }
 
     private static boolean saysSomething(Decision decision) {
-        return decision.acts().stream()
+        return decision.effects().stream()
                 .anyMatch(act -> act instanceof MemberEffect.Send s && s.message() instanceof GroupMessage.Beat);
     }
 
     @Test
     void detectsSilentPeerAndKeepsSendingHeartbeats() {
         Memory heard = on(HELD, Memory.fresh(0), 0, false, beat()).memory();
-        assertThat(heard.beats()).containsKey("a");
+        assertThat(heard.liveness().heartbeats()).containsKey("a");
         Decision silent = on(HELD, heard, 3_001, false, new Input.Tick());
         assertThat(silent.events()).isEmpty();
-        assertThat(silent.memory().beats()).isEmpty();
+        assertThat(silent.memory().liveness().heartbeats()).isEmpty();
         assertThat(saysSomething(silent)).isTrue();
         Decision later = on(HELD, silent.memory(), 4_001, false, new Input.Tick());
         assertThat(saysSomething(later)).isTrue();
@@ -55,11 +59,11 @@ class UnstorableTest {
 
     @Test
     void skipsStoringDeathButStoresItsRetraction() {
-        Input dead = new Input.LookedAt("a", true, NOON);
+        Input dead = new Input.Probed("a", true, NOON);
         assertThat(on(HELD, Memory.fresh(0), 0, false, dead).events()).isEmpty();
         GroupEvent.LookedAt stored = new GroupEvent.LookedAt(3, "a", true, NOON);
         assertThat(on(HELD, Memory.fresh(0), 0, true, dead).events()).containsExactly(stored);
-        Input alive = new Input.LookedAt("a", false, NOON.plusSeconds(1));
+        Input alive = new Input.Probed("a", false, NOON.plusSeconds(1));
         assertThat(on(HELD.apply(stored), Memory.fresh(0), 1_000, false, alive).events())
                 .as("otherwise a stale replica would count as up to date")
                 .containsExactly(new GroupEvent.LookedAt(4, "a", false, NOON.plusSeconds(1)));

@@ -6,6 +6,12 @@ import java.util.Map;
 import java.util.Optional;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.group.GroupState;
+import sfo.agent.rules.member.core.Assessment;
+import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.Member;
+import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.core.Moment;
+import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
 import sfo.protocol.events.GroupEvent;
@@ -19,54 +25,54 @@ import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
 
 /** Test fixtures for group "files" with members a and b and witness w. */
-final class Voting {
-    static final Instant NOON = Instant.parse("2026-05-04T12:00:00Z");
-    static final Claim A1 = Sample.claim(1, "a");
-    static final Claim B2 = Sample.claim(2, "b");
-    static final Terms NONE = Sample.group().terms();
+public final class Voting {
+    public static final Instant NOON = Instant.parse("2026-05-04T12:00:00Z");
+    public static final Claim A1 = Sample.claim(1, "a");
+    public static final Claim B2 = Sample.claim(2, "b");
+    public static final Terms NONE = Sample.group().terms();
 
     private Voting() {}
 
-    static Terms witness(int lease) {
+    public static Terms witness(int lease) {
         return terms(List.of("w"), lease);
     }
 
-    static Terms terms(List<String> witnesses, int lease) {
+    public static Terms terms(List<String> witnesses, int lease) {
         return new Terms(
                 NONE.home(), NONE.members(), witnesses, lease == 0 ? Optional.empty() : Optional.of(new Lease(lease)));
     }
 
-    static GroupDefinition group(Terms terms) {
+    public static GroupDefinition group(Terms terms) {
         return Sample.group().under(1).on(terms);
     }
 
-    static Member member(String self) {
+    public static Member member(String self) {
         return new Member("files", self, "boot", Optional.empty(), "run:", (group, volume) -> "/srv/" + volume);
     }
 
-    static Moment at(long millis) {
+    public static Moment at(long millis) {
         return new Moment(NOON.plusMillis(millis), millis * 1_000_000, "moment-" + millis, Map.of());
     }
 
     /** Appliance a owns the claim and is known to be bound by the lease, if there is one. */
-    static GroupState heldByA(GroupDefinition group) {
+    public static GroupState heldByA(GroupDefinition group) {
         GroupState held = GroupState.EMPTY
                 .apply(new GroupEvent.Defined(1, group, NOON))
                 .apply(new GroupEvent.ClaimKnown(2, A1, "created", NOON));
         return group.gated() ? held.apply(new GroupEvent.Leased(3, A1, NOON)) : held;
     }
 
-    static GroupState servedByA(GroupDefinition group) {
+    public static GroupState servedByA(GroupDefinition group) {
         GroupState held = heldByA(group);
         return held.apply(new GroupEvent.Serving(held.ordinal() + 1, "files-1", "boot", NOON));
     }
 
     /** @param heard the last heartbeat mark that the sender received from the recipient; empty if none */
-    static Input says(String from, Claim claim, long version, Map<String, String> heard) {
+    public static Input says(String from, Claim claim, long version, Map<String, String> heard) {
         boolean serves = claim.appliance().equals(from);
         List<MirrorState> mirrors =
                 from.equals("w") ? List.of() : List.of(Sample.side(serves ? Sync.SOLO : Sync.CLEAN));
-        return new Input.Heard(new Beat(
+        return new Input.Received(new Beat(
                 from,
                 "files",
                 "boot-" + from,
@@ -82,7 +88,7 @@ final class Voting {
                 serves));
     }
 
-    static OperatorRequest failover() {
+    public static OperatorRequest failover() {
         return new OperatorRequest.Failover(
                 new Requests.Failover(
                         "files", Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), false, false),
@@ -90,12 +96,12 @@ final class Voting {
     }
 
     /** An assessment in which a is down and nothing blocks the failover. */
-    static Input assessed(GroupState state) {
+    public static Input assessed(GroupState state) {
         Assessment dead = new Assessment(state.definition().orElseThrow(), "a", List.of(), Optional.empty());
         return new Input.Assessed("w", failover(), Optional.of(dead), "");
     }
 
-    static GroupState after(GroupState state, Decision decision) {
+    public static GroupState after(GroupState state, Decision decision) {
         GroupState next = state;
         for (GroupEvent event : decision.events()) {
             next = next.apply(event);
@@ -103,27 +109,27 @@ final class Voting {
         return next;
     }
 
-    static List<GroupMessage> sent(Decision decision, String to) {
-        return decision.acts().stream()
+    public static List<GroupMessage> sent(Decision decision, String to) {
+        return decision.effects().stream()
                 .filter(act -> act instanceof MemberEffect.Send s && s.to().equals(to))
                 .map(act -> ((MemberEffect.Send) act).message())
                 .toList();
     }
 
-    static Answer answer(Decision decision) {
-        return decision.acts().stream()
+    public static Answer answer(Decision decision) {
+        return decision.effects().stream()
                 .filter(MemberEffect.Reply.class::isInstance)
                 .map(act -> ((MemberEffect.Reply) act).answer())
                 .findFirst()
                 .orElseThrow();
     }
 
-    static boolean answers(Decision decision) {
-        return decision.acts().stream().anyMatch(MemberEffect.Reply.class::isInstance);
+    public static boolean answers(Decision decision) {
+        return decision.effects().stream().anyMatch(MemberEffect.Reply.class::isInstance);
     }
 
-    static List<Long> passes(Decision decision) {
-        return decision.acts().stream()
+    public static List<Long> passes(Decision decision) {
+        return decision.effects().stream()
                 .filter(MemberEffect.PassUntil.class::isInstance)
                 .map(act -> ((MemberEffect.PassUntil) act).nanos())
                 .toList();

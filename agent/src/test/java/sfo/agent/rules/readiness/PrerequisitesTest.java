@@ -142,6 +142,6 @@ class PrerequisitesTest {
                 new SurveyView("a", List.of(), List.of(), false, List.of(), List.of(), Feature.supported());
         assertThat(Prerequisites.toChange(Sample.group(), after, List.of(current, older)))
                 .extracting(Reason::code)
-                .containsExactly(Prerequisites.UPGRADE_NEEDED);
+                .containsExactly("UPGRADE-NEEDED");
     }
 }

@@ -25,6 +25,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.Terms;
+import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage.Beat;
 
@@ -201,7 +202,7 @@ class ReadinessTest {
             } else {
                 assertThat(reasons).singleElement().satisfies(reason -> {
                     assertThat(reason.weight()).isEqualTo(Reason.Weight.LOSSY);
-                    assertThat(reason.code().equals(ReadinessRules.BY_SNAPSHOTS))
+                    assertThat(reason.code().equals("BY-SNAPSHOTS"))
                             .as("nothing is wrong")
                             .isEqualTo(sync == Sync.REPLICATING);
                     assertThat(reason.text()).contains("snapshot", NOON.toString());
@@ -236,7 +237,7 @@ class ReadinessTest {
     /** As when one link breaks long before the primary dies, and nobody ends the other one. */
     @Test
     void replicasOfOneGroupThatAreNotOfOneInstantAreCalledThat() {
-        Instant late = NOON.plus(ReadinessRules.TOGETHER);
+        Instant late = NOON.plus(Timings.CONSISTENCY_WINDOW);
         assertThat(codes(apart(Sync.LOST, late))).as("ended together").containsExactly("MIRROR-BEHIND");
         late = late.plusMillis(1);
         assertThat(codes(apart(Sync.REPLICATING, late))).containsExactly("MIRROR-BEHIND", "REPLICAS-APART");
@@ -272,7 +273,7 @@ class ReadinessTest {
     }
 
     private static final MirrorState LOST_AT_NOON = mirror(Sync.LOST, Optional.of(NOON));
-    private static final Instant LATEST = NOON.plus(ReadinessRules.STALLS);
+    private static final Instant LATEST = NOON.plus(Timings.PROOF_WINDOW);
 
     @Test
     void aReplicaIsBehindIfItsPrimarySaidThatItWentOnAloneHoweverSoonItDied() {
@@ -344,19 +345,19 @@ class ReadinessTest {
         for (Sync sync : Sync.values()) {
             MirrorState earlier = new MirrorState(
                     "files", "tank", MirrorState.Role.IDLE, claim(1, "a"), sync, Optional.of(NOON), true, 0, "", "");
-            assertThat(ReadinessRules.isDatable(NOON, List.of(earlier)))
+            assertThat(isTrustworthy(NOON, List.of(earlier)))
                     .as(sync.name())
                     .isEqualTo(sync != Sync.LOST && sync != Sync.CLEAN);
         }
-        assertThat(ReadinessRules.isDatable(NOON, List.of(LOST_AT_NOON))).isTrue();
+        assertThat(isTrustworthy(NOON, List.of(LOST_AT_NOON))).isTrue();
     }
 
     @Test
     void aClockThatWasSetBackProvesNothing() {
         List<MirrorState> mirrors = List.of(LOST_AT_NOON);
-        assertThat(ReadinessRules.isDatable(NOON.minusSeconds(4), mirrors)).isFalse();
-        assertThat(ReadinessRules.isDatable(NOON.minusSeconds(2), mirrors)).isTrue();
-        assertThat(ReadinessRules.isDatable(NOON.minusSeconds(4), List.of(mirror(Sync.SOLO, Optional.of(NOON)))))
+        assertThat(isTrustworthy(NOON.minusSeconds(4), mirrors)).isFalse();
+        assertThat(isTrustworthy(NOON.minusSeconds(2), mirrors)).isTrue();
+        assertThat(isTrustworthy(NOON.minusSeconds(4), List.of(mirror(Sync.SOLO, Optional.of(NOON)))))
                 .isTrue();
     }
 
@@ -488,5 +489,9 @@ class ReadinessTest {
     private static String verdict(Probe probe, Probe... witnesses) {
         return LivenessRules.judge("a", List.of(), List.of(probe), List.of(witnesses))
                 .verdict();
+    }
+
+    private static boolean isTrustworthy(Instant probedAt, List<MirrorState> mirrors) {
+        return LossTimes.areTrustworthy(mirrors, probedAt, NOON);
     }
 }

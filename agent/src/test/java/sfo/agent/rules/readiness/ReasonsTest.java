@@ -24,6 +24,7 @@ import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.Timings;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.plan.Plan;
 
@@ -172,13 +173,12 @@ class ReasonsTest {
     @Test
     void aClockIsSetBackByMoreThanTheTimeThatAPrimaryMayStall() {
         List<MirrorState> lost = List.of(mirror(Sync.LOST, AT_NOON));
-        assertThat(ReadinessRules.isDatable(NOON.minus(ReadinessRules.STALLS), lost))
-                .isTrue();
-        assertThat(ReadinessRules.isDatable(NOON.minus(ReadinessRules.STALLS).minusMillis(1), lost))
+        assertThat(isTrustworthy(NOON.minus(Timings.PROOF_WINDOW), lost)).isTrue();
+        assertThat(isTrustworthy(NOON.minus(Timings.PROOF_WINDOW).minusMillis(1), lost))
                 .isFalse();
-        assertThat(ReadinessRules.isDatable(NOON.minusSeconds(9), List.of(mirror(Sync.CLEAN, AT_NOON))))
+        assertThat(isTrustworthy(NOON.minusSeconds(9), List.of(mirror(Sync.CLEAN, AT_NOON))))
                 .isFalse();
-        assertThat(ReadinessRules.isDatable(NOON.minusSeconds(9), List.of(mirror(Sync.LOST, Optional.empty()))))
+        assertThat(isTrustworthy(NOON.minusSeconds(9), List.of(mirror(Sync.LOST, Optional.empty()))))
                 .isTrue();
     }
 
@@ -393,5 +393,9 @@ class ReasonsTest {
         assertThat(UndoRules.reversed(plan))
                 .isEqualTo(new Plan(
                         "files", "b", "a", List.of(SagaRulesTest.step("two", "one"), SagaRulesTest.step("one"))));
+    }
+
+    private static boolean isTrustworthy(Instant probedAt, List<MirrorState> mirrors) {
+        return LossTimes.areTrustworthy(mirrors, probedAt, NOON);
     }
 }

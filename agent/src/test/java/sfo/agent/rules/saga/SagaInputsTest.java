@@ -66,7 +66,7 @@ class SagaInputsTest {
 
     private static void nothing(SagaDecision decision) {
         assertThat(decision.events()).isEmpty();
-        assertThat(decision.acts()).isEmpty();
+        assertThat(decision.effects()).isEmpty();
     }
 
     // --- forward
@@ -76,7 +76,7 @@ class SagaInputsTest {
         SagaEvent.Opened event = opened(Kind.START, ONE).opened().orElseThrow();
         SagaDecision decision = on(SagaState.EMPTY, new SagaInput.Open(event));
         assertThat(decision.events()).containsExactly(event);
-        assertThat(decision.acts()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.TakeCheckpoint());
+        assertThat(decision.effects()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.TakeCheckpoint());
         assertThat(decision.state()).isEqualTo(SagaState.EMPTY.apply(event));
         nothing(on(decision.state(), new SagaInput.Open(event)));
     }
@@ -89,7 +89,7 @@ class SagaInputsTest {
                 .containsExactly(
                         new SagaEvent.Checkpointed(2, Map.of("one", DOWN), NOW),
                         new SagaEvent.StepIntended(3, "one", DOWN, NOW));
-        assertThat(decision.acts()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.Apply(ONE));
+        assertThat(decision.effects()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.Apply(ONE));
         nothing(on(decision.state(), new SagaInput.CheckpointTaken(Map.of(), "")));
         nothing(on(SagaState.EMPTY, new SagaInput.CheckpointTaken(Map.of(), "")));
     }
@@ -102,7 +102,7 @@ class SagaInputsTest {
                 .containsExactly(
                         new SagaEvent.TurnedBack(2, "checkpoint: ip: no such file", NOW),
                         new SagaEvent.Ended(3, Outcome.UNDONE, List.of(), NOW));
-        assertThat(decision.acts()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.TellEnded());
+        assertThat(decision.effects()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.TellEnded());
     }
 
     @Test
@@ -112,14 +112,14 @@ class SagaInputsTest {
                 .containsExactly(
                         new SagaEvent.StepDone(4, "one", 7, NOW),
                         new SagaEvent.StepIntended(5, "two", Facts.NOTHING, NOW));
-        assertThat(next.acts()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.Apply(TWO));
+        assertThat(next.effects()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.Apply(TWO));
         nothing(on(next.state(), new SagaInput.Applied("one", "", 7)));
         nothing(on(next.state(), new SagaInput.Applied("three", "", 7)));
         SagaDecision last = on(next.state(), new SagaInput.Applied("two", "", 8));
         assertThat(last.events())
                 .containsExactly(
                         new SagaEvent.StepDone(6, "two", 8, NOW), new SagaEvent.Ended(7, Outcome.DONE, List.of(), NOW));
-        assertThat(last.acts()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.TellEnded());
+        assertThat(last.effects()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.TellEnded());
     }
 
     @Test
@@ -130,7 +130,7 @@ class SagaInputsTest {
                         new SagaEvent.StepFailed(4, "one", "no carrier", 7, NOW),
                         new SagaEvent.TurnedBack(5, "network namespace one: no carrier", NOW),
                         new SagaEvent.InverseIntended(6, "one", NOW));
-        assertThat(failed.acts()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.Revert(ONE, 0));
+        assertThat(failed.effects()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.Revert(ONE, 0));
     }
 
     @Test
@@ -143,10 +143,10 @@ class SagaInputsTest {
                         new SagaEvent.StepDone(4, "one", 7, NOW),
                         new SagaEvent.StepFailed(
                                 5, "open", "the handover permit expired before the interface could be opened", 0, NOW));
-        assertThat(late.acts()).doesNotContain(new SagaEffect.Apply(open));
+        assertThat(late.effects()).doesNotContain(new SagaEffect.Apply(open));
         assertThat(late.state().back()).isTrue();
         SagaDecision inTime = SagaRules.on(state, new SagaInput.Applied("one", "", 7), true, false, NOW);
-        assertThat(inTime.acts()).contains(new SagaEffect.Apply(open));
+        assertThat(inTime.effects()).contains(new SagaEffect.Apply(open));
     }
 
     // --- back
@@ -163,7 +163,7 @@ class SagaInputsTest {
                                 Outcome.NEEDS_ATTENTION,
                                 List.of("network namespace one: busy"),
                                 NOW));
-        assertThat(last.acts()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.TellEnded());
+        assertThat(last.effects()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.TellEnded());
     }
 
     @Test
@@ -177,7 +177,7 @@ class SagaInputsTest {
                         new SagaEvent.UndoGivenUp(
                                 ordinal - 1, "failed to stop resources: network namespace one: busy", NOW),
                         new SagaEvent.StepIntended(ordinal, "one", Facts.NOTHING, NOW));
-        assertThat(last.acts()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.Apply(ONE));
+        assertThat(last.effects()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.Apply(ONE));
     }
 
     /** It was told to let go, or its appliance booted: nobody says that the group may be served here. */
@@ -186,7 +186,7 @@ class SagaInputsTest {
         SagaState state = stuck(undoing(done(Kind.FAILOVER, ONE)));
         SagaDecision last = SagaRules.on(state, new SagaInput.Reverted("one", "busy", 3), true, true, NOW);
         assertThat(last.state().ended().orElseThrow().outcome()).isEqualTo(Outcome.NEEDS_ATTENTION);
-        assertThat(last.acts()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.TellEnded());
+        assertThat(last.effects()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.TellEnded());
     }
 
     /** Before its inverse fails for the last time. */
@@ -196,7 +196,7 @@ class SagaInputsTest {
             SagaDecision again = failures == 0
                     ? on(state, new SagaInput.Release("told to"))
                     : on(state, new SagaInput.Reverted("one", "busy", 3));
-            assertThat(again.acts()).contains(new SagaEffect.Revert(ONE, failures));
+            assertThat(again.effects()).contains(new SagaEffect.Revert(ONE, failures));
             state = again.state();
             assertThat(state.attempts().getOrDefault("one", 0)).isEqualTo(failures);
         }
@@ -226,15 +226,15 @@ class SagaInputsTest {
                         new SagaEvent.UndoRequested(n + 1, "a", "root", "it is back", NOW),
                         new SagaEvent.TurnedBack(n + 2, "undo", NOW),
                         new SagaEvent.InverseIntended(n + 3, "two", NOW));
-        assertThat(undo.acts()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.Revert(TWO, 0));
+        assertThat(undo.effects()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.Revert(TWO, 0));
         assertThat(undo.state().ended()).as("it is under way again").isEmpty();
         nothing(on(undo.state(), new SagaInput.Undo("a", "root", "again")));
         nothing(on(SagaState.EMPTY, new SagaInput.Undo("a", "root", "")));
 
         SagaDecision one = on(undo.state(), new SagaInput.Reverted("two", "", 1));
-        assertThat(one.acts()).contains(new SagaEffect.Revert(ONE, 0));
+        assertThat(one.effects()).contains(new SagaEffect.Revert(ONE, 0));
         SagaDecision released = on(one.state(), new SagaInput.Reverted("one", "", 1));
-        assertThat(released.acts()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.TellReleased());
+        assertThat(released.effects()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.TellReleased());
         assertThat(released.state().ended()).isEmpty();
     }
 
@@ -246,7 +246,7 @@ class SagaInputsTest {
         SagaEvent.Permitted permit =
                 new SagaEvent.Permitted(released.ordinal() + 1, claim(3, "a"), targets, 15_000, NOW);
         assertThat(stored.events()).containsExactly(permit);
-        assertThat(stored.acts()).containsExactly(new SagaEffect.TellPermitStored(permit));
+        assertThat(stored.effects()).containsExactly(new SagaEffect.TellPermitStored(permit));
         assertThat(stored.state().permitted()).contains(permit);
 
         SagaDecision over = on(stored.state(), new SagaInput.HandedOver(true, "a has opened"));
@@ -255,7 +255,7 @@ class SagaInputsTest {
                 .containsExactly(
                         new SagaEvent.HandOverEnded(n + 1, true, "a has opened", NOW),
                         new SagaEvent.Ended(n + 2, Outcome.UNDONE, List.of(), NOW));
-        assertThat(over.acts()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.TellEnded());
+        assertThat(over.effects()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.TellEnded());
         nothing(on(over.state(), new SagaInput.HandedOver(false, "late")));
         nothing(on(begun(ONE), new SagaInput.HandedOver(true, "")));
     }
@@ -271,26 +271,26 @@ class SagaInputsTest {
         SagaInput release = new SagaInput.Release("held by 3-c");
         SagaDecision forward = on(intended(begun(ONE, TWO), "one"), release);
         assertThat(forward.events()).containsExactly(new SagaEvent.TurnedBack(4, "held by 3-c", NOW));
-        assertThat(forward.acts()).as("what acts is waited for").containsExactly(new SagaEffect.TellMoved());
+        assertThat(forward.effects()).as("what acts is waited for").containsExactly(new SagaEffect.TellMoved());
         SagaDecision served = on(done(Kind.FAILOVER, ONE), release);
-        assertThat(served.acts()).contains(new SagaEffect.Revert(ONE, 0));
+        assertThat(served.effects()).contains(new SagaEffect.Revert(ONE, 0));
         assertThat(served.state().undo()).isEmpty();
 
         nothing(on(served.state(), release));
         SagaDecision undone = on(served.state(), new SagaInput.Reverted("one", "", 1));
-        assertThat(on(undone.state(), release).acts()).containsExactly(new SagaEffect.TellEnded());
+        assertThat(on(undone.state(), release).effects()).containsExactly(new SagaEffect.TellEnded());
         assertThat(on(undone.state(), release).events()).isEmpty();
-        assertThat(on(SagaState.EMPTY, release).acts()).containsExactly(new SagaEffect.TellNeverOpened());
+        assertThat(on(SagaState.EMPTY, release).effects()).containsExactly(new SagaEffect.TellNeverOpened());
         nothing(on(adjusting(), release));
     }
 
     @Test
     void aReportSaysAgainWhatWasSaidLast() {
         SagaInput report = new SagaInput.Report();
-        assertThat(on(SagaState.EMPTY, report).acts()).containsExactly(new SagaEffect.TellNeverOpened());
+        assertThat(on(SagaState.EMPTY, report).effects()).containsExactly(new SagaEffect.TellNeverOpened());
         nothing(on(begun(ONE), report));
-        assertThat(on(done(Kind.START, ONE), report).acts()).containsExactly(new SagaEffect.TellEnded());
-        assertThat(on(released(), report).acts()).containsExactly(new SagaEffect.TellReleased());
+        assertThat(on(done(Kind.START, ONE), report).effects()).containsExactly(new SagaEffect.TellEnded());
+        assertThat(on(released(), report).effects()).containsExactly(new SagaEffect.TellReleased());
     }
 
     // --- a change of what is served
@@ -309,37 +309,39 @@ class SagaInputsTest {
         SagaDecision decision = on(served, prepared);
         assertThat(decision.events())
                 .containsExactly(new SagaEvent.AdjustIntended(served.ordinal() + 1, WIDER, Map.of("two", DOWN), NOW));
-        assertThat(decision.acts()).containsExactly(new SagaEffect.Adjust());
+        assertThat(decision.effects()).containsExactly(new SagaEffect.Adjust());
 
-        SagaEffect gone = new SagaEffect.TellAdjusted("this appliance no longer serves the group");
+        SagaEffect gone = new SagaEffect.TellAdjusted(AdjustResult.of("this appliance no longer serves the group"));
         for (SagaState not : List.of(SagaState.EMPTY, begun(ONE), turned(done(Kind.START, ONE)))) {
-            assertThat(on(not, prepared).acts()).containsExactly(gone);
+            assertThat(on(not, prepared).effects()).containsExactly(gone);
             assertThat(on(not, prepared).events()).isEmpty();
         }
-        assertThat(SagaRules.on(served, prepared, true, true, NOW).acts())
+        assertThat(SagaRules.on(served, prepared, true, true, NOW).effects())
                 .as("another is known to hold it")
                 .containsExactly(gone);
         SagaDecision failed = on(served, new SagaInput.AdjustPrepared(WIDER, Map.of(), "no smbd"));
-        assertThat(failed.acts()).containsExactly(new SagaEffect.TellAdjusted("no smbd"));
+        assertThat(failed.effects()).containsExactly(new SagaEffect.TellAdjusted(AdjustResult.of("no smbd")));
         assertThat(failed.events()).isEmpty();
         SagaDecision again = on(served, new SagaInput.AdjustPrepared(served.plan(), Map.of(), ""));
-        assertThat(again.acts()).as("nothing that could fail").containsExactly(new SagaEffect.TellAdjusted(""));
+        assertThat(again.effects())
+                .as("nothing that could fail")
+                .containsExactly(new SagaEffect.TellAdjusted(AdjustResult.of("")));
         assertThat(again.events()).isEmpty();
     }
 
     @Test
     void aChangeIsOverOnceWithOrWithoutAnError() {
         SagaState state = adjusting();
-        SagaDecision over = on(state, new SagaInput.AdjustOver(""));
+        SagaDecision over = on(state, new SagaInput.AdjustOver(AdjustResult.of("")));
         assertThat(over.events()).containsExactly(new SagaEvent.AdjustEnded(state.ordinal() + 1, true, "", NOW));
-        assertThat(over.acts()).containsExactly(new SagaEffect.TellAdjusted(""));
+        assertThat(over.effects()).containsExactly(new SagaEffect.TellAdjusted(AdjustResult.of("")));
         assertThat(over.state().plan()).isEqualTo(WIDER);
-        SagaDecision back = on(state, new SagaInput.AdjustOver("smbd: no"));
+        SagaDecision back = on(state, new SagaInput.AdjustOver(AdjustResult.of("smbd: no")));
         assertThat(back.events())
                 .containsExactly(new SagaEvent.AdjustEnded(state.ordinal() + 1, false, "smbd: no", NOW));
-        assertThat(back.acts()).containsExactly(new SagaEffect.TellAdjusted("smbd: no"));
+        assertThat(back.effects()).containsExactly(new SagaEffect.TellAdjusted(AdjustResult.of("smbd: no")));
         assertThat(back.state().plan().steps()).containsExactly(ONE);
-        nothing(on(over.state(), new SagaInput.AdjustOver("")));
+        nothing(on(over.state(), new SagaInput.AdjustOver(AdjustResult.of(""))));
     }
 
     // --- after a restart
@@ -364,13 +366,13 @@ class SagaInputsTest {
         state = intended(state, "two");
         SagaDecision read = on(state, read(false, true));
         assertThat(read.events()).isEmpty();
-        assertThat(read.acts())
+        assertThat(read.effects())
                 .as("a proof leaves nothing to look at")
                 .containsExactly(new SagaEffect.TellMoved(), new SagaEffect.Check(List.of(ONE)));
 
         SagaDecision holds = on(state, new SagaInput.Checked(""));
         assertThat(holds.events()).isEmpty();
-        assertThat(holds.acts()).containsExactly(new SagaEffect.Settle(TWO));
+        assertThat(holds.effects()).containsExactly(new SagaEffect.Settle(TWO));
 
         SagaDecision missing = on(state, new SagaInput.Checked("volume tank"));
         long n = state.ordinal();
@@ -379,7 +381,9 @@ class SagaInputsTest {
                         new SagaEvent.TurnedBack(
                                 n + 1, "volume tank was no longer in place after the agent restarted", NOW),
                         new SagaEvent.StepFailed(n + 2, "two", "interrupted by an agent restart", 0, NOW));
-        assertThat(missing.acts()).contains(new SagaEffect.Revert(TWO, 0)).doesNotContain(new SagaEffect.Settle(TWO));
+        assertThat(missing.effects())
+                .contains(new SagaEffect.Revert(TWO, 0))
+                .doesNotContain(new SagaEffect.Settle(TWO));
     }
 
     @Test
@@ -397,7 +401,7 @@ class SagaInputsTest {
     void whatWaitedForNothingGoesOnAfterARestart() {
         SagaDecision checked = on(begun(ONE), new SagaInput.Checked(""));
         assertThat(checked.events()).containsExactly(new SagaEvent.StepIntended(3, "one", Facts.NOTHING, NOW));
-        assertThat(checked.acts()).contains(new SagaEffect.Apply(ONE));
+        assertThat(checked.effects()).contains(new SagaEffect.Apply(ONE));
     }
 
     @Test
@@ -409,7 +413,7 @@ class SagaInputsTest {
                         new SagaEvent.TurnedBack(4, "this appliance rebooted during the operation", NOW),
                         new SagaEvent.StepFailed(5, "one", "interrupted by an agent restart", 0, NOW),
                         new SagaEvent.InverseIntended(6, "one", NOW));
-        assertThat(booted.acts())
+        assertThat(booted.effects())
                 .contains(new SagaEffect.TellMoved(), new SagaEffect.Revert(ONE, 0))
                 .noneMatch(SagaEffect.Check.class::isInstance);
     }
@@ -462,27 +466,27 @@ class SagaInputsTest {
         SagaState reverting = served.apply(new SagaEvent.InverseIntended(served.ordinal() + 1, "one", NOON));
         SagaDecision read = on(reverting, read(false, true));
         assertThat(read.events()).isEmpty();
-        assertThat(read.acts()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.Revert(ONE, 0));
+        assertThat(read.effects()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.Revert(ONE, 0));
     }
 
     @Test
     void whatHasEndedStaysSoAndWhatNeverOpenedIsNothing() {
-        assertThat(on(done(Kind.START, ONE), read(false, false)).acts()).containsExactly(new SagaEffect.TellMoved());
+        assertThat(on(done(Kind.START, ONE), read(false, false)).effects()).containsExactly(new SagaEffect.TellMoved());
         assertThat(on(done(Kind.START, ONE), read(false, false)).events()).isEmpty();
         nothing(on(SagaState.EMPTY, read(false, true)));
     }
 
     @Test
     void whoeverWaitsForWhatTheJournalDidNotTakeIsTold() {
-        assertThat(on(SagaState.EMPTY, read(true, true)).acts()).containsExactly(new SagaEffect.TellNeverOpened());
-        assertThat(on(done(Kind.START, ONE), read(true, true)).acts())
+        assertThat(on(SagaState.EMPTY, read(true, true)).effects()).containsExactly(new SagaEffect.TellNeverOpened());
+        assertThat(on(done(Kind.START, ONE), read(true, true)).effects())
                 .containsExactly(
                         new SagaEffect.TellEnded(),
-                        new SagaEffect.TellAdjusted("the journal could not be written"),
+                        new SagaEffect.TellAdjusted(AdjustResult.of("the journal could not be written")),
                         new SagaEffect.TellMoved());
-        assertThat(on(adjusting(), read(true, true)).acts())
-                .doesNotContain(new SagaEffect.TellAdjusted("the journal could not be written"));
-        assertThat(on(begun(ONE), read(true, true)).acts()).doesNotContain(new SagaEffect.TellEnded());
+        assertThat(on(adjusting(), read(true, true)).effects())
+                .doesNotContain(new SagaEffect.TellAdjusted(AdjustResult.of("the journal could not be written")));
+        assertThat(on(begun(ONE), read(true, true)).effects()).doesNotContain(new SagaEffect.TellEnded());
     }
 
     /** Else its member would go back to terms by which what is served passes nothing. */
@@ -490,21 +494,21 @@ class SagaInputsTest {
     void whatTheJournalHasThoughItSaidThatItFailedIsDone() {
         SagaState served = done(Kind.START, ONE);
         assertThat(on(served, new SagaInput.JournalRead(true, true, Optional.empty(), Optional.of(served.plan())))
-                        .acts())
-                .contains(new SagaEffect.TellAdjusted(""));
+                        .effects())
+                .contains(new SagaEffect.TellAdjusted(AdjustResult.of("")));
     }
 
     @Test
     void aChangeThatWasUnderWayIsTakenBackInTheSameBootAndForgottenInAnother() {
         SagaDecision same = on(adjusting(), read(false, true));
         assertThat(same.events()).isEmpty();
-        assertThat(same.acts())
+        assertThat(same.effects())
                 .containsExactly(new SagaEffect.AdjustBack("the agent was restarted"), new SagaEffect.TellMoved());
         SagaDecision booted = on(adjusting(), read(false, false));
         assertThat(booted.events())
                 .containsExactly(
                         new SagaEvent.AdjustEnded(adjusting().ordinal() + 1, false, "this appliance rebooted", NOW));
-        assertThat(booted.acts()).containsExactly(new SagaEffect.TellMoved());
+        assertThat(booted.effects()).containsExactly(new SagaEffect.TellMoved());
         assertThat(booted.state().adjusting()).isEmpty();
     }
 

@@ -213,10 +213,10 @@ public class SagaRulesTest {
         assertThat(ended.openItems().get(0)).contains("the journal was repaired");
         assertThat(ended.openItems().subList(1, 3))
                 .satisfiesExactly(Says.text("one: running"), Says.text("two: waiting"));
-        assertThat(decision.acts()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.TellEnded());
+        assertThat(decision.effects()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.TellEnded());
 
         assertThat(journalRead(decision.state(), NOON.plusSeconds(60)).events()).isEmpty();
-        assertThat(journalRead(state, NOON.minusSeconds(60)).acts())
+        assertThat(journalRead(state, NOON.minusSeconds(60)).effects())
                 .as("what began after the repair lacks nothing")
                 .contains(new SagaEffect.Check(List.of()));
     }

@@ -18,6 +18,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Nic;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.ReasonCode;
 
 /** The network probes of {@code sfo check}: address gate, gateways and path MTU. */
 public final class NetworkChecks {
@@ -43,9 +44,7 @@ public final class NetworkChecks {
         for (Settings.Peer peer : settings.peers()) {
             if (replicates && group.members().contains(peer.appliance())) {
                 PathMtu.fault(exec, Namespace.OWN, Cidr.literal("mirror-address", peer.mirrorAddress()), call)
-                        .ifPresent(fault -> found.add(new Reason(
-                                "PATH-MTU",
-                                Weight.WARNS,
+                        .ifPresent(fault -> found.add(ReasonCode.PATH_MTU.warns(
                                 "on " + settings.appliance() + ", " + fault + "; replication can stall",
                                 "set the same MTU on both storage NICs and on every switch port between them")));
             }
@@ -62,9 +61,7 @@ public final class NetworkChecks {
                 if (!state.problem().isEmpty()
                         && !state.gated().contains(address.address())
                         && !hasManualGate(address, call)) {
-                    found.add(new Reason(
-                            "GATE-MISSING",
-                            Weight.WARNS,
+                    found.add(ReasonCode.GATE_MISSING.warns(
                             "the address gate for " + address.host() + " is not in place on " + settings.appliance()
                                     + ": " + state.problem(),
                             "correct this on " + settings.appliance() + "; the agent then loads the gate"));
@@ -102,8 +99,7 @@ public final class NetworkChecks {
                         .link(Namespace.OWN, nic.device(), call)
                         .filter(link -> !link.senderFor(gateway.address()).isAnyLocalAddress())
                         .isPresent();
-                found.add(new Reason(
-                        "GATEWAY-SILENT",
+                found.add(ReasonCode.GATEWAY_SILENT.as(
                         conclusive ? Weight.BLOCKS : Weight.WARNS,
                         "gateway " + gateway.address().getHostAddress() + " is not responding on NIC " + nic.device()
                                 + " of " + settings.appliance(),

@@ -14,6 +14,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.server.RunFiles;
 import sfo.ops.server.ShareDirectories;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Share;
 
 /** What {@code sfo check} reports about a group's NFS exports on this appliance. */
@@ -49,9 +50,7 @@ public final class NfsFindings {
         List<Reason> found = new ArrayList<>();
         if (NfsLocks.enabled(exports)) {
             StatusMonitor.lacks()
-                    .forEach(lack -> found.add(new Reason(
-                            "ADAPTER-LACKS",
-                            Reason.Weight.BLOCKS,
+                    .forEach(lack -> found.add(ReasonCode.ADAPTER_LACKS.blocks(
                             "NFSv3 locks need " + lack.what() + " on " + appliance,
                             "on " + appliance + ", run: " + lack.mend())));
         }
@@ -80,9 +79,7 @@ public final class NfsFindings {
                             .filter(path::startsWith)
                             .findFirst()
                             .orElseThrow();
-                    return new Reason(
-                            "NFS-ACL-IGNORED",
-                            Reason.Weight.WARNS,
+                    return ReasonCode.NFS_ACL_IGNORED.warns(
                             path.toString().replaceAll("\\p{Cntrl}", "?") + " in export " + names.get(root)
                                     + " has a POSIX ACL, which the NFS-Ganesha on " + appliance
                                     + " cannot enforce. NFS clients get access by the mode bits alone",

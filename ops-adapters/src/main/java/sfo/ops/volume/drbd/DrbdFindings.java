@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import sfo.protocol.model.Reason;
-import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 
 /** Reports DRBD settings that can lose or stall writes. */
@@ -18,9 +18,7 @@ final class DrbdFindings {
         List<Reason> reasons = new ArrayList<>();
         List<DrbdPeer> replicas = settings.replicas(volume);
         if (replicas.size() > 1) {
-            reasons.add(new Reason(
-                    "DRBD-PEER-UNKNOWN",
-                    Weight.LOSSY,
+            reasons.add(ReasonCode.DRBD_PEER_UNKNOWN.lossy(
                     subject + " has several peers with a disk, "
                             + replicas.stream().map(DrbdPeer::name).sorted().toList()
                             + ", and their names do not identify the other appliance. The state shown may be another peer's",
@@ -30,9 +28,7 @@ final class DrbdFindings {
         for (DrbdPeer peer : replicas) {
             String protocol = peer.value("protocol").toUpperCase(Locale.ROOT);
             if (protocol.equals("A") || protocol.equals("B")) {
-                reasons.add(new Reason(
-                        "MIRROR-ASYNC",
-                        Weight.LOSSY,
+                reasons.add(ReasonCode.MIRROR_ASYNC.lossy(
                         subject + " uses protocol " + protocol
                                 + ", which acknowledges writes before they are on the replica's disk. A failover can lose them",
                         "Fail over with --accept-loss. To prevent future loss, set protocol C" + adjust));
@@ -61,9 +57,7 @@ final class DrbdFindings {
     }
 
     static Reason noQuorum(String resource) {
-        return new Reason(
-                "DRBD-NO-QUORUM",
-                Weight.BLOCKS,
+        return ReasonCode.DRBD_NO_QUORUM.blocks(
                 "DRBD resource " + resource + " has no quorum on this appliance and cannot be promoted",
                 "Run drbdadm adjust " + resource
                         + " on every DRBD node. If the other appliance is off, run here: drbdsetup"
@@ -77,6 +71,6 @@ final class DrbdFindings {
     }
 
     private static Reason stall(String text, String remedy) {
-        return new Reason("DRBD-MAY-STALL", Weight.WARNS, text, remedy);
+        return ReasonCode.DRBD_MAY_STALL.warns(text, remedy);
     }
 }

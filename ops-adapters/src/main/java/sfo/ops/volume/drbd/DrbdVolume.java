@@ -13,7 +13,7 @@ import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.Reason;
-import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 
 /**
@@ -96,11 +96,8 @@ final class DrbdVolume {
                 disk.requireSame(volume, call);
             }
         } catch (HostException e) {
-            reasons.add(new Reason(
-                    "MIRROR-UNFIT",
-                    Weight.BLOCKS,
-                    String.valueOf(e.getMessage()),
-                    "Check the configuration: drbdadm dump " + resource(volume)));
+            reasons.add(ReasonCode.MIRROR_UNFIT.blocks(
+                    String.valueOf(e.getMessage()), "Check the configuration: drbdadm dump " + resource(volume)));
         }
         return reasons.stream().distinct().toList();
     }

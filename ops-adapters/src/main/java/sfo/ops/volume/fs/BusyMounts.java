@@ -8,6 +8,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.ops.api.HostException;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 
 /** Finds the processes and mounts that would prevent a served volume from being unmounted. */
@@ -26,9 +27,7 @@ public final class BusyMounts {
                 point, mount -> !(volume.hasPool() && mount.type().endsWith("zfs")), process -> !own.contains(process));
         return users.isEmpty()
                 ? Optional.empty()
-                : Optional.of(new Reason(
-                        "MOUNT-BUSY",
-                        Reason.Weight.BLOCKS,
+                : Optional.of(ReasonCode.MOUNT_BUSY.blocks(
                         point + " is in use by " + String.join(", ", users),
                         "stop or unmount these before the undo or move"));
     }

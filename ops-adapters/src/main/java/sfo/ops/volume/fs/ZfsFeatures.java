@@ -11,6 +11,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 
 /** Settings that OpenZFS needs for a volume that moves between hosts. zfs-fuse has none of them. See zpool-features(7). */
 public record ZfsFeatures(Zfs zfs) {
@@ -55,9 +56,7 @@ public record ZfsFeatures(Zfs zfs) {
     public Optional<Reason> aclFinding(String dataset, Call call) throws HostException {
         return zfs.ifKnown("acltype", dataset, call)
                 .filter("off"::equals)
-                .map(off -> new Reason(
-                        "ZFS-ACLS-OFF",
-                        Reason.Weight.WARNS,
+                .map(off -> ReasonCode.ZFS_ACLS_OFF.warns(
                         "dataset " + dataset + " has acltype=off, so POSIX ACLs are neither stored nor enforced",
                         "zfs set acltype=posixacl " + dataset));
     }
@@ -90,9 +89,7 @@ public record ZfsFeatures(Zfs zfs) {
         if (chosen || newer.isEmpty()) {
             return Optional.empty();
         }
-        return Optional.of(new Reason(
-                "ZFS-FEATURES",
-                Reason.Weight.WARNS,
+        return Optional.of(ReasonCode.ZFS_FEATURES.warns(
                 "pool " + pool + " has features that can prevent an import by an older OpenZFS: "
                         + String.join(", ", newer),
                 "Check that 'zpool upgrade -v' lists them on every member. Then name that release's file from"

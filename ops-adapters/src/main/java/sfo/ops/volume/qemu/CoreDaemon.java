@@ -19,6 +19,7 @@ import sfo.ops.volume.qemu.daemon.Qmp;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Target;
+import sfo.protocol.model.Timings;
 
 /**
  * Command-line arguments and QMP commands for the core daemon: the node {@code vol} on the backing storage, its NBD
@@ -272,7 +273,7 @@ final class CoreDaemon {
                 "export",
                 target.export(),
                 "open-timeout",
-                QemuVolume.SILENCE.toSeconds(),
+                Timings.PRIMARY_TIMEOUT.toSeconds(),
                 "reconnect-delay",
                 wait,
                 "tls-creds",

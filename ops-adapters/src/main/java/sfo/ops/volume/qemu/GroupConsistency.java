@@ -14,7 +14,6 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.state.RecordStamps;
-import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Target;
@@ -32,12 +31,6 @@ final class GroupConsistency {
     private static final Duration HEARD = Duration.ofSeconds(3);
 
     private static final Duration SOON = Duration.ofSeconds(1);
-
-    /**
-     * After a link broke, so many seconds clients wait for an agent to end the others of the group; it takes about one. Replicas
-     * whose links ended within less are of one instant, whatever agents did. Also of a group's only volume: it may get others.
-     */
-    static final long HOLD_SECONDS = AutoFailover.HOLD_SECONDS;
 
     private static final Duration POLL = Duration.ofMillis(20);
 

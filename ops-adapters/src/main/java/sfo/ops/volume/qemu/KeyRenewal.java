@@ -14,6 +14,7 @@ import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 
 /**
@@ -110,9 +111,7 @@ final class KeyRenewal {
         String volume = side.group + "/" + side.name;
         return Instant.now().plus(NOTICE).isBefore(expiry)
                 ? Optional.empty()
-                : Optional.of(new Reason(
-                        "CERTIFICATE-EXPIRING",
-                        Reason.Weight.WARNS,
+                : Optional.of(ReasonCode.CERTIFICATE_EXPIRING.warns(
                         "the mirror of " + volume + " on " + appliance
                                 + " still uses a certificate that is valid until " + expiry
                                 + ", and cannot reconnect after that: " + failure.why(),

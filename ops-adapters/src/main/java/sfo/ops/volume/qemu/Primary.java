@@ -15,6 +15,7 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Target;
+import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 
 /** The mirror operations on the primary. Call with the {@link QemuVolume} locked. */
@@ -98,7 +99,7 @@ final class Primary {
             throws HostException {
         Volume volume = record.volume();
         boolean block = volume.onLinkLoss() == Volume.LinkLoss.BLOCK;
-        long wait = block ? CoreDaemon.FOREVER_SECONDS : GroupConsistency.HOLD_SECONDS;
+        long wait = block ? CoreDaemon.FOREVER_SECONDS : Timings.WRITE_HOLD.toSeconds();
         side.stopResync(call);
         side.jobs.endJobs(call);
         mirror.instant().mend(side);

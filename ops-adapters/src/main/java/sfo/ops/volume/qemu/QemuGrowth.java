@@ -16,6 +16,7 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Target;
+import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource.PrimaryVolume;
 
@@ -133,7 +134,7 @@ public record QemuGrowth(QemuMirror mirror) implements DeviceGrowth {
             return target;
         } catch (HostException e) {
             // As after any link failure, the standby must see this appliance outlive the link before it writes alone.
-            LockSupport.parkNanos(QemuVolume.SILENCE.toNanos());
+            LockSupport.parkNanos(Timings.PRIMARY_TIMEOUT.toNanos());
             side.goesAlone();
             throw e;
         } finally {

@@ -30,6 +30,7 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource;
@@ -235,8 +236,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     public List<Reason> findings(String group, Volume volume, Call call) throws HostException {
         Optional<Reason> lacking = fuseLack(true)
                 .filter(lack -> volume.hasPool())
-                .map(lack -> new Reason(
-                        "ADAPTER-LACKS", Reason.Weight.BLOCKS, appliance + " lacks " + lack.what(), lack.mend()));
+                .map(lack -> ReasonCode.ADAPTER_LACKS.blocks(appliance + " lacks " + lack.what(), lack.mend()));
         return Stream.concat(lacking.stream(), renewal.finding(side(group, volume.name()), appliance).stream())
                 .toList();
     }

@@ -28,6 +28,7 @@ import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.ResyncProgress;
 import sfo.protocol.model.Target;
+import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 
 /**
@@ -39,11 +40,6 @@ final class QemuVolume {
     private static final Duration FIRST_LINK = Duration.ofSeconds(10);
     /** Of so many looks at a mirror that is well one asks everything. */
     private static final int LOOKS_A_QUESTION = 5;
-
-    /** A peer that vanishes silently stalls writes no longer than this, also when no agent runs. */
-    static final Duration SILENCE = Duration.ofSeconds(4);
-    /** A replica takes its primary for lost before that one goes on alone: a host that was frozen finds an open connection. */
-    private static final Duration LOST = Duration.ofSeconds(3);
 
     final ReentrantLock lock = new ReentrantLock();
     final String group;
@@ -183,8 +179,8 @@ final class QemuVolume {
         }
         try {
             Optional<Native.Tcp> tcp =
-                    Native.boundSilence(link.pid(), link.tcp().fd(), SILENCE);
-            boolean sending = tcp.filter(socket -> socket.sinceSent().compareTo(SILENCE) < 0)
+                    Native.boundSilence(link.pid(), link.tcp().fd(), Timings.PRIMARY_TIMEOUT);
+            boolean sending = tcp.filter(socket -> socket.sinceSent().compareTo(Timings.PRIMARY_TIMEOUT) < 0)
                     .isPresent();
             if (needRecord().role() == Role.PRIMARY && (sending || stalls.isWaiting())) {
                 return false; // Only a full examination detects a stall.
@@ -200,7 +196,7 @@ final class QemuVolume {
     }
 
     private static boolean hears(Optional<Duration> silence) {
-        return silence.filter(s -> s.compareTo(LOST) < 0).isPresent();
+        return silence.filter(s -> s.compareTo(Timings.REPLICA_TIMEOUT) < 0).isPresent();
     }
 
     /** Brings the record up to what the daemons and their connections say now. */
@@ -288,7 +284,7 @@ final class QemuVolume {
             // where the others can't be cut off, clients wait for as long as QEMU lets them: so a failover can tell by
             // the
             // times that replicas are not of one instant
-            boolean waits = Instant.now().isBefore(lastAlive(now).plusSeconds(GroupConsistency.HOLD_SECONDS));
+            boolean waits = Instant.now().isBefore(lastAlive(now).plus(Timings.WRITE_HOLD));
             if (mirrors && !goesAlone() && job != MirrorJobs.Mirroring.NONE && waits) {
                 return;
             }
@@ -336,7 +332,7 @@ final class QemuVolume {
         }
         try {
             Duration least = null;
-            for (Native.Tcp socket : Native.boundSilence(pid.getAsLong(), SILENCE)) {
+            for (Native.Tcp socket : Native.boundSilence(pid.getAsLong(), Timings.PRIMARY_TIMEOUT)) {
                 Duration silence = socket.silence().orElse(null);
                 if (silence != null && (least == null || silence.compareTo(least) < 0)) {
                     least = silence;

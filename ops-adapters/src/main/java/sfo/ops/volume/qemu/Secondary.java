@@ -19,6 +19,7 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Target;
+import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 
 /** The mirror operations on the replica. Call with the {@link QemuVolume} locked. */
@@ -222,7 +223,7 @@ final class Secondary {
                     "the core daemon of volume " + side.name + " exited: " + side.coreDaemon.lastWords());
         }
         try {
-            if (Native.boundSilence(pid.getAsLong(), QemuVolume.SILENCE).isEmpty()) {
+            if (Native.boundSilence(pid.getAsLong(), Timings.PRIMARY_TIMEOUT).isEmpty()) {
                 throw new HostException("the core daemon of volume " + side.name + " has no TCP socket");
             }
         } catch (IOException e) {

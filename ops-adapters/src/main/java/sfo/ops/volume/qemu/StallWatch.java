@@ -2,6 +2,7 @@ package sfo.ops.volume.qemu;
 
 import java.time.Duration;
 import java.util.OptionalLong;
+import sfo.protocol.model.Timings;
 
 /**
  * Detects a replica that stays connected but completes no request. TCP timeouts miss this: a host with a hung disk still
@@ -35,7 +36,7 @@ final class StallWatch {
         if (waiting && waitingSince.isEmpty()) {
             waitingSince = OptionalLong.of(now);
         }
-        if (waiting && !stalled && !isWithin(waitingSince, QemuVolume.SILENCE, now)) {
+        if (waiting && !stalled && !isWithin(waitingSince, Timings.PRIMARY_TIMEOUT, now)) {
             stalled = true;
             repeated = stalledRecently(now);
             lastStall = OptionalLong.of(now);

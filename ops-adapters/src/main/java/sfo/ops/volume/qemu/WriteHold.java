@@ -4,15 +4,15 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.OptionalLong;
-import java.util.concurrent.TimeUnit;
 import sfo.ops.api.HostException;
+import sfo.protocol.model.Timings;
 
 /**
  * Keeps the agent from cutting short the time for which QEMU lets writes wait for a lost replica. An automatic failover
  * has that long to stop this appliance without losing a write. Call with the {@link QemuVolume} locked.
  */
 final class WriteHold {
-    private static final long NANOS = TimeUnit.SECONDS.toNanos(GroupConsistency.HOLD_SECONDS);
+    private static final long NANOS = Timings.WRITE_HOLD.toNanos();
 
     private final Path marker;
     private OptionalLong lostAt = OptionalLong.empty();

@@ -32,7 +32,7 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
-import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Facts;
@@ -407,9 +407,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
     public List<Reason> findings(String group, Volume volume, Call call) throws HostException {
         Optional<MirrorRecord> record = file(group, volume.name()).record();
         if (record.isEmpty()) {
-            return List.of(new Reason(
-                    "MIRROR-MISSING",
-                    Weight.BLOCKS,
+            return List.of(ReasonCode.MIRROR_MISSING.blocks(
                     "this appliance has no record of volume " + group + "/" + volume.name(),
                     "sfo cdp show " + group + "/" + volume.name()));
         }

@@ -18,7 +18,7 @@ import sfo.ops.volume.DiskIdFile.Id;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
-import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 
 /**
@@ -122,9 +122,7 @@ final class SharedDiskIdentity {
     List<Reason> findings(MirrorRecord record) throws HostException {
         Optional<Id> recorded = file.read();
         if (recorded.isEmpty() && record.sync() == Sync.NEW) {
-            return List.of(new Reason(
-                    "MIRROR-UNFIT",
-                    Weight.BLOCKS,
+            return List.of(ReasonCode.MIRROR_UNFIT.blocks(
                     "the active appliance has not confirmed that " + path() + " is the disk of volume " + name(),
                     "Wait for the active appliance. If it is down, verify the disk with lsblk -f, then run: "
                             + accept()));
@@ -132,9 +130,7 @@ final class SharedDiskIdentity {
         Matcher announced = LINK.matcher(record.session());
         if (recorded.isPresent() && announced.matches() && differ(recorded.get().wwid(), announced.group(2))) {
             return List.of(
-                    new Reason(
-                            "DISK-IS-COPY",
-                            Weight.LOSSY,
+                    ReasonCode.DISK_IS_COPY.lossy(
                             path() + " has WWID " + recorded.get().wwid() + " here and " + announced.group(2)
                                     + " on the active appliance, so it is a copy of volume " + name()
                                     + " and may be out of date",

@@ -7,6 +7,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.volume.fs.Zfs;
 import sfo.ops.volume.fs.ZfsFeatures;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 
 /** Readiness findings for btrfs and ZFS volumes. A failed inspection only warns, so a slow pool does not block a failover. */
@@ -19,9 +20,7 @@ record SnapshotFindings(Zfs zfs, String group, Volume volume) {
             }
             List<String> children = primary ? replica.children(call) : List.of();
             if (!children.isEmpty()) {
-                findings.add(new Reason(
-                        "CHILD-NOT-REPLICATED",
-                        Reason.Weight.LOSSY,
+                findings.add(ReasonCode.CHILD_NOT_REPLICATED.lossy(
                         "volume " + name()
                                 + " has nested subvolumes or datasets that would be missing after a failover: "
                                 + String.join(", ", children),
@@ -48,11 +47,8 @@ record SnapshotFindings(Zfs zfs, String group, Volume volume) {
     }
 
     private Reason unchecked(HostException cause) {
-        return new Reason(
-                "VOLUME-UNCHECKED",
-                Reason.Weight.WARNS,
-                "cannot inspect volume " + name() + ": " + cause.getMessage(),
-                "sfo cdp show " + name());
+        return ReasonCode.VOLUME_UNCHECKED.warns(
+                "cannot inspect volume " + name() + ": " + cause.getMessage(), "sfo cdp show " + name());
     }
 
     private String name() {

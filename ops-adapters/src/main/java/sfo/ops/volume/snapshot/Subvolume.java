@@ -27,6 +27,7 @@ import sfo.ops.exec.Tools;
 import sfo.ops.volume.fs.FileSystems;
 import sfo.ops.volume.fs.SubvolumeTree;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 
 /** A btrfs subvolume, with its read-only snapshots next to it in {@code .sfo/GROUP/NAME}. */
 final class Subvolume extends SnapshotStore {
@@ -202,9 +203,7 @@ final class Subvolume extends SnapshotStore {
 
     @Override
     Reason foreign() {
-        return new Reason(
-                "REPLICA-FOREIGN",
-                Reason.Weight.BLOCKS,
+        return ReasonCode.REPLICA_FOREIGN.blocks(
                 path + " does not belong to this volume and was left untouched",
                 "Mount the correct file system, or move " + path
                         + " away. If you restored the volume there, write the UUID from" + " 'btrfs subvolume show "

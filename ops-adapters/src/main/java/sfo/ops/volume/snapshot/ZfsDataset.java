@@ -20,6 +20,7 @@ import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.fs.Zfs;
 import sfo.ops.volume.fs.ZfsFeatures;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 
 /**
  * A ZFS dataset that is replicated by snapshots. The same dataset serves as the replica (read-only and unmounted) and
@@ -164,9 +165,7 @@ final class ZfsDataset extends SnapshotStore {
 
     @Override
     Reason foreign() {
-        return new Reason(
-                "REPLICA-FOREIGN",
-                Reason.Weight.BLOCKS,
+        return ReasonCode.REPLICA_FOREIGN.blocks(
                 "dataset " + dataset + " does not belong to this volume and was left untouched (expected " + OWNER + "="
                         + owner + ")",
                 "Import the correct pool, or move the dataset away: zfs rename " + dataset + " " + dataset + ".other");

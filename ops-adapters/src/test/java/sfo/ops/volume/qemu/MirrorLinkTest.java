@@ -46,6 +46,7 @@ import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.ResyncProgress;
 import sfo.protocol.model.Target;
+import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 import sfo.protocol.model.Volume.FileSystem;
 import sfo.protocol.model.Volume.LinkLoss;
@@ -106,7 +107,7 @@ class MirrorLinkTest {
 
         System.out.printf("stall %d ms%n", appender.longest().toMillis());
         // Both sides date the loss to the last traffic on the link, not to when they noticed the silence.
-        Instant silent = cut.plus(QemuVolume.SILENCE.dividedBy(2));
+        Instant silent = cut.plus(Timings.PRIMARY_TIMEOUT.dividedBy(2));
         assertThat(rig.a.state(volume).since().orElseThrow()).isAfter(linked).isBefore(silent);
         assertThat(rig.b.state(volume).since().orElseThrow()).isAfter(linked).isBefore(silent);
         assertThat(rig.a.state(volume).bytesBehind()).isPositive();
@@ -362,7 +363,7 @@ class MirrorLinkTest {
         rig.cut();
         int then = appender.acknowledged();
         Invariants.holdsFor(
-                QemuVolume.SILENCE.multipliedBy(2),
+                Timings.PRIMARY_TIMEOUT.multipliedBy(2),
                 "writes stay held after the connection has timed out",
                 () -> appender.acknowledged() <= then + 1);
         Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> appender.acknowledged() > then + 200);

@@ -15,8 +15,8 @@ import sfo.agent.group.Groups;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.group.GroupViews;
-import sfo.agent.rules.member.MemberRules;
-import sfo.agent.rules.member.OperatorRequest;
+import sfo.agent.rules.member.core.Answers;
+import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.runtime.AgentContext;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
@@ -25,6 +25,7 @@ import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 
 /** Reads the state of this appliance's groups and submits requests to their actors. All local operations share it. */
 public final class GroupAccess {
@@ -42,9 +43,7 @@ public final class GroupAccess {
     public List<Reason> diskFault() {
         return agent.diskFault().stream()
                 .map(
-                        fault -> new Reason(
-                                "DISK-UNWRITABLE",
-                                Reason.Weight.BLOCKS,
+                        fault -> ReasonCode.DISK_UNWRITABLE.blocks(
                                 fault + "; running services are not affected",
                                 "free disk space or make the directory writable; stop the agent before remounting the file system"))
                 .toList();
@@ -64,7 +63,7 @@ public final class GroupAccess {
             return Optional.of(unknown(group, List.of()));
         }
         if (s.state().openOperation().isPresent()) {
-            return Optional.of(MemberRules.busy(group, s.state().openOperation().get()));
+            return Optional.of(Answers.busy(group, s.state().openOperation().get()));
         }
         return s.standing() == Standing.HOLDS
                 ? unstorable()
@@ -143,7 +142,8 @@ public final class GroupAccess {
         });
     }
 
-    public CompletionStage<Answer> change(String group, UnaryOperator<GroupDefinition> change, String done, Operator by) {
+    public CompletionStage<Answer> change(
+            String group, UnaryOperator<GroupDefinition> change, String done, Operator by) {
         return wish(group, false, new OperatorRequest.Change(change, done, by), GroupAccess::unseen);
     }
 

@@ -28,6 +28,7 @@ import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 
 /** Adds to the answers of the group's actor what only a look at the hosts can tell. */
 public final class HealthChecks {
@@ -81,15 +82,14 @@ public final class HealthChecks {
                         .thenApply(found -> Stream.concat(found.stream(), maintenance(known))
                                 .toList()))
                 .exceptionally(e -> incomplete(Failures.why(e)))
-                .thenApply(found ->
-                        found.stream().noneMatch(reason -> reason.code().equals(SkipRules.OFFLINE))
-                                ? answer.besides(found)
-                                : new Answer(
-                                                answer.exit(),
-                                                answer.text() + "; DEGRADED: some resources are offline",
-                                                answer.reasons(),
-                                                answer.body())
-                                        .besides(found));
+                .thenApply(found -> !ReasonCode.RESOURCE_OFFLINE.isIn(found)
+                        ? answer.besides(found)
+                        : new Answer(
+                                        answer.exit(),
+                                        answer.text() + "; DEGRADED: some resources are offline",
+                                        answer.reasons(),
+                                        answer.body())
+                                .besides(found));
     }
 
     /** A failover does not wait for the end of this appliance's maintenance, but its operator must know of it. */

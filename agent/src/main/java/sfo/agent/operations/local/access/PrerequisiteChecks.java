@@ -14,6 +14,7 @@ import sfo.protocol.control.Answer;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 
 /** Asks a group's members what they have installed, before a change. */
 public final class PrerequisiteChecks {
@@ -41,23 +42,20 @@ public final class PrerequisiteChecks {
     }
 
     /** Runs {@code change} if every member responds, and none reports a finding with this code for the changed group. */
-    public CompletionStage<Answer> unlessFound(GroupDefinition after, String code, Supplier<CompletionStage<Answer>> change) {
+    public CompletionStage<Answer> unlessFound(
+            GroupDefinition after, ReasonCode code, Supplier<CompletionStage<Answer>> change) {
         return surveyReachable(after).thenCompose(surveys -> {
             List<Reason> found = Stream.concat(
                             after.members().stream()
                                     .filter(member -> surveys.stream()
                                             .noneMatch(
                                                     survey -> survey.appliance().equals(member)))
-                                    .map(member -> new Reason(
-                                            "MEMBER-SILENT",
-                                            Reason.Weight.BLOCKS,
-                                            member + " is not responding",
-                                            "start the agent on " + member)),
+                                    .map(member -> ReasonCode.MEMBER_SILENT.blocks(
+                                            member + " is not responding", "start the agent on " + member)),
                             surveys.stream()
                                     .flatMap(survey -> survey.findings().stream())
-                                    .filter(reason -> reason.code().equals(code))
-                                    .map(reason ->
-                                            new Reason(code, Reason.Weight.BLOCKS, reason.text(), reason.mend())))
+                                    .filter(code::isOf)
+                                    .map(reason -> reason.withWeight(Reason.Weight.BLOCKS)))
                     .toList();
             return found.isEmpty()
                     ? change.get()

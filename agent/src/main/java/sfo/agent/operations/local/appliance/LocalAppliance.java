@@ -30,7 +30,8 @@ public final class LocalAppliance implements ApplianceOperations {
     private final HealthChecks health;
     private final Discovery discovery;
 
-    public LocalAppliance(AgentContext agent, GroupsPart part, GroupAccess access, HealthChecks health, Discovery discovery) {
+    public LocalAppliance(
+            AgentContext agent, GroupsPart part, GroupAccess access, HealthChecks health, Discovery discovery) {
         this.agent = agent;
         this.part = part;
         this.access = access;

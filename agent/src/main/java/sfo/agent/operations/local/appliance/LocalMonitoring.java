@@ -34,7 +34,7 @@ import sfo.agent.rules.alert.Observation;
 import sfo.agent.rules.definition.SkipRules;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupViews;
-import sfo.agent.rules.member.OperatorRequest;
+import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.readiness.CheckVerdict;
 import sfo.agent.rules.readiness.HostRules;
 import sfo.agent.runtime.AgentContext;

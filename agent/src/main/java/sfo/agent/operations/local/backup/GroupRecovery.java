@@ -11,7 +11,7 @@ import sfo.agent.group.Failures;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.rules.definition.DefinitionRules;
-import sfo.agent.rules.member.OperatorRequest;
+import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.saga.Planner;
 import sfo.agent.runtime.AgentContext;
 import sfo.ops.api.Adapter;

@@ -41,7 +41,8 @@ public final class LocalBackups implements BackupOperations {
     private final HealthChecks health;
     private final LocalShares shares;
 
-    public LocalBackups(AgentContext agent, GroupsPart part, GroupAccess access, HealthChecks health, LocalShares shares) {
+    public LocalBackups(
+            AgentContext agent, GroupsPart part, GroupAccess access, HealthChecks health, LocalShares shares) {
         this.agent = agent;
         this.part = part;
         this.access = access;

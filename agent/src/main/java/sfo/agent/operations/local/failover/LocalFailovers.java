@@ -19,7 +19,7 @@ import sfo.agent.operations.local.access.Discovery;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.operations.local.access.HealthChecks;
 import sfo.agent.rules.group.GroupViews;
-import sfo.agent.rules.member.OperatorRequest;
+import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.readiness.UndoRules;
 import sfo.agent.runtime.AgentContext;
 import sfo.protocol.control.Answer;
@@ -40,7 +40,8 @@ public final class LocalFailovers implements FailoverOperations {
     private final HealthChecks health;
     private final Discovery discovery;
 
-    public LocalFailovers(AgentContext agent, GroupsPart part, GroupAccess access, HealthChecks health, Discovery discovery) {
+    public LocalFailovers(
+            AgentContext agent, GroupsPart part, GroupAccess access, HealthChecks health, Discovery discovery) {
         this.agent = agent;
         this.part = part;
         this.access = access;

@@ -15,7 +15,7 @@ import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.group.RedundancyRules;
 import sfo.agent.rules.group.SurveyRules;
-import sfo.agent.rules.member.OperatorRequest;
+import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.readiness.ClientRules;
 import sfo.agent.rules.readiness.MoveRules;
 import sfo.agent.runtime.AgentContext;

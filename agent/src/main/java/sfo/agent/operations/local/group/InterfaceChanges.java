@@ -11,7 +11,7 @@ import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.rules.definition.InterfaceRules;
 import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.group.GroupViews;
-import sfo.agent.rules.member.OperatorRequest;
+import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
 import sfo.protocol.control.Requests;
@@ -20,6 +20,7 @@ import sfo.protocol.model.Cidr;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.plan.Phase;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
@@ -89,10 +90,7 @@ final class InterfaceChanges {
                 .apply(before.name(), step)
                 .thenApply(outcome -> outcome.ok()
                         ? List.of()
-                        : List.of(new Reason(
-                                "ADDRESS-ANSWERS",
-                                Reason.Weight.BLOCKS,
-                                outcome.error(),
-                                "choose an address that no host uses")));
+                        : List.of(ReasonCode.ADDRESS_ANSWERS.blocks(
+                                outcome.error(), "choose an address that no host uses")));
     }
 }

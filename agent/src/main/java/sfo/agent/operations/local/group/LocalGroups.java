@@ -13,8 +13,7 @@ import sfo.agent.operations.GroupOperations;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.agent.rules.definition.ProtectionRules;
-import sfo.agent.rules.member.OperatorRequest;
-import sfo.agent.rules.readiness.FenceRules;
+import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.readiness.MaintenanceRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
@@ -25,6 +24,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ServerSettings;
 
 /** Validates changes to groups with all members, and passes them to the group's actor. */
@@ -144,7 +144,8 @@ public final class LocalGroups implements GroupOperations {
                 ? access.ifPossible(
                         group,
                         change,
-                        now -> access.prerequisites.unlessFound(change.apply(now), FenceRules.AUTO_UNSAFE, store))
+                        now -> access.prerequisites.unlessFound(
+                                change.apply(now), ReasonCode.AUTO_FAILOVER_UNSAFE, store))
                 : store.get();
     }
 }

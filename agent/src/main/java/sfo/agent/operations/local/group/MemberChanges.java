@@ -10,7 +10,7 @@ import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.operations.local.volume.LocalVolumes;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.agent.rules.group.GroupViews;
-import sfo.agent.rules.member.OperatorRequest;
+import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Progress;

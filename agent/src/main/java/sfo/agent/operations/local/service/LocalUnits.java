@@ -9,6 +9,7 @@ import sfo.agent.rules.definition.UnitRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.ReasonCode;
 
 /** Checks a unit on every member before the group's actor starts it. */
 public record LocalUnits(GroupAccess access) implements UnitOperations {
@@ -25,7 +26,7 @@ public record LocalUnits(GroupAccess access) implements UnitOperations {
                     change,
                     now -> access.prerequisites.unlessFound(
                             change.apply(now),
-                            "UNIT-UNUSABLE",
+                            ReasonCode.UNIT_UNUSABLE,
                             () -> access.change(
                                     group, change, "unit " + unit + " is running as part of group " + group, by)));
         });

@@ -14,7 +14,7 @@ import sfo.agent.group.GroupsPart;
 import sfo.agent.operations.ShareOperations;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.rules.definition.DefinitionRules;
-import sfo.agent.rules.member.MemberRules;
+import sfo.agent.rules.member.core.Answers;
 import sfo.agent.rules.readiness.ClientRules;
 import sfo.agent.rules.readiness.ExposureRules;
 import sfo.agent.rules.readiness.NfsHandleRules;
@@ -78,7 +78,7 @@ public final class LocalShares implements ShareOperations {
             Optional<String> running = known.state().openOperation();
             if (running.isPresent()) {
                 // Answer at once: during a failover, the survey below would wait for the failed appliance.
-                return completedFuture(MemberRules.busy(group, running.get()));
+                return completedFuture(Answers.busy(group, running.get()));
             }
             GroupDefinition before = known.state().definition().orElseThrow();
             GroupDefinition after = change.apply(before);

@@ -25,7 +25,6 @@ import sfo.agent.operations.UserOperations.Password;
 import sfo.agent.operations.UserOperations.UserView;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.rules.definition.UserRules;
-import sfo.agent.rules.readiness.AccountRules;
 import sfo.agent.rules.readiness.Prerequisites;
 import sfo.agent.rules.saga.Planner;
 import sfo.ops.api.Call;
@@ -38,6 +37,7 @@ import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.GroupUser;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.UnixAccounts;
 
 /** Stores a group's users in its definition and their passwords on its first volume. */
@@ -158,7 +158,7 @@ public final class LocalUsers implements UserOperations {
                                     Prerequisites.toChange(now, change.apply(now), surveys).stream(),
                                     surveys.stream()
                                             .flatMap(survey -> survey.findings().stream())
-                                            .filter(reason -> reason.code().equals(AccountRules.DIFFERS))
+                                            .filter(ReasonCode.ACCOUNT_DIFFERS::isOf)
                                             .map(reason -> new Reason(
                                                     reason.code(),
                                                     Reason.Weight.BLOCKS,

@@ -10,7 +10,6 @@ import java.util.function.Function;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.agent.rules.definition.ManagedDrbdRules;
-import sfo.agent.rules.readiness.Prerequisites;
 import sfo.agent.runtime.AgentContext;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
@@ -18,6 +17,7 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 import sfo.protocol.model.VolumeKind;
 import sfo.protocol.peer.MirrorMessage.ReplicaCreated;
@@ -64,9 +64,7 @@ final class DrbdPlanning {
         return access.survey(group.members()).thenCompose(surveys -> {
             List<Reason> older = surveys.stream()
                     .filter(survey -> !survey.supports(Feature.MANAGED_DRBD))
-                    .map(survey -> new Reason(
-                            Prerequisites.UPGRADE_NEEDED,
-                            Reason.Weight.BLOCKS,
+                    .map(survey -> ReasonCode.UPGRADE_NEEDED.blocks(
                             "the agent on " + survey.appliance() + " is an older release without --engine drbd",
                             "upgrade the agent on " + survey.appliance()))
                     .toList();
@@ -107,11 +105,8 @@ final class DrbdPlanning {
                                 .map(peer -> "its mirror-address is " + survey.address() + ", but sfo.peers on "
                                         + access.self() + " has " + peer.mirrorAddress())
                                 .findFirst()))
-                .map(why -> new Reason(
-                        "BACKING-UNUSABLE",
-                        Reason.Weight.BLOCKS,
-                        reply.from() + ": " + why,
-                        "fix the cause, or use the built-in mirror"));
+                .map(why -> ReasonCode.BACKING_UNUSABLE.blocks(
+                        reply.from() + ": " + why, "fix the cause, or use the built-in mirror"));
     }
 
     /** A line that recommends DRBD for a volume of the built-in mirror; empty unless every member could run it. */

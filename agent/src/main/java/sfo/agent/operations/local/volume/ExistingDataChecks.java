@@ -17,6 +17,7 @@ import sfo.ops.api.Call;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExistingData;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 
 /** The checks before a volume is created from existing data. None of them changes anything. */
@@ -98,7 +99,7 @@ final class ExistingDataChecks {
     }
 
     private static Reason unusable(String text) {
-        return new Reason("BACKING-UNUSABLE", Reason.Weight.BLOCKS, text, "fix the cause, then repeat the command");
+        return ReasonCode.BACKING_UNUSABLE.blocks(text, "fix the cause, then repeat the command");
     }
 
     private static Answer refused(Reason reason) {

@@ -18,7 +18,7 @@ import sfo.agent.operations.GrowthOperations;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.rules.definition.GrowthRules;
 import sfo.agent.rules.group.GroupRules;
-import sfo.agent.rules.member.MemberRules;
+import sfo.agent.rules.member.core.Answers;
 import sfo.ops.api.Call;
 import sfo.ops.volume.Growth;
 import sfo.protocol.control.Answer;
@@ -28,6 +28,7 @@ import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Lun;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.MirrorMessage.PrepareReplica.Action;
 
@@ -52,7 +53,7 @@ public final class LocalGrowth implements GrowthOperations {
     public CompletionStage<Answer> growVolume(
             String group, String name, long bytes, boolean dryRun, Operator by, Consumer<Progress> progress) {
         if (!busy.add(group)) {
-            return completedFuture(MemberRules.busy(group, "cdp grow"));
+            return completedFuture(Answers.busy(group, "cdp grow"));
         }
         return access.ifPossible(
                         group,
@@ -92,7 +93,7 @@ public final class LocalGrowth implements GrowthOperations {
                             : completedFuture(Answer.done("Volume " + name
                                     + (pending ? " is growing to " : " already has the size ") + size + "."));
                 }
-                return pending ? completedFuture(MemberRules.busy(group.name(), "cdp grow")) : check();
+                return pending ? completedFuture(Answers.busy(group.name(), "cdp grow")) : check();
             });
         }
 
@@ -118,11 +119,8 @@ public final class LocalGrowth implements GrowthOperations {
         private CompletionStage<List<Reason>> checkBackings() {
             return replicas.prepare(group.name(), group.members(), List.of(grown), Action.CHECK_GROWTH)
                     .thenApply(faults -> faults.stream()
-                            .map(fault -> new Reason(
-                                    "BACKING-UNUSABLE",
-                                    Reason.Weight.BLOCKS,
-                                    fault,
-                                    "fix the cause, or choose a smaller size"))
+                            .map(fault -> ReasonCode.BACKING_UNUSABLE.blocks(
+                                    fault, "fix the cause, or choose a smaller size"))
                             .toList());
         }
 

@@ -24,7 +24,7 @@ import sfo.agent.operations.local.access.Discovery;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.agent.rules.group.GroupViews;
-import sfo.agent.rules.member.MemberRules;
+import sfo.agent.rules.member.core.Answers;
 import sfo.agent.rules.readiness.ReplicaRules;
 import sfo.agent.rules.readiness.UndoRules;
 import sfo.agent.runtime.AgentContext;
@@ -79,7 +79,7 @@ public final class LocalVolumes implements VolumeOperations {
     @Override
     public CompletionStage<Answer> createVolumes(Requests.NewVolumes n, Operator by, Consumer<Progress> progress) {
         if (!creating.add(n.group())) {
-            return CompletableFuture.completedFuture(MemberRules.busy(n.group(), "cdp create"));
+            return CompletableFuture.completedFuture(Answers.busy(n.group(), "cdp create"));
         }
         return CompletableFuture.completedFuture(access)
                 .thenCompose(GroupAccess::snapshots)

@@ -16,7 +16,6 @@ import sfo.agent.group.Groups;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.group.ReplicaRequests;
 import sfo.agent.operations.local.access.GroupAccess;
-import sfo.agent.rules.readiness.Prerequisites;
 import sfo.agent.rules.readiness.ReplicaRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
@@ -25,7 +24,7 @@ import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Reason;
-import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.MirrorMessage;
 import sfo.protocol.peer.MirrorMessage.PrepareReplica.Action;
@@ -65,9 +64,7 @@ public final class Replicas {
             List<String> older = older(surveys);
             List<Reason> upgrades = older.stream()
                     .filter(member -> volumes.stream().anyMatch(volume -> ReplicaRules.needsSafeguards(volume, member)))
-                    .map(member -> new Reason(
-                            Prerequisites.UPGRADE_NEEDED,
-                            Weight.BLOCKS,
+                    .map(member -> ReasonCode.UPGRADE_NEEDED.blocks(
                             "the agent on " + member
                                     + " is an older release, which neither checks a disk for data nor guards an asynchronous mirror",
                             "upgrade the agent on " + member))
@@ -81,11 +78,8 @@ public final class Replicas {
                     .thenCompose(faults -> {
                         if (!faults.isEmpty()) {
                             return completedFuture(refused(faults.stream()
-                                    .map(fault -> new Reason(
-                                            "BACKING-UNUSABLE",
-                                            Weight.BLOCKS,
-                                            fault,
-                                            "fix the cause, or choose another disk with --backing"))
+                                    .map(fault -> ReasonCode.BACKING_UNUSABLE.blocks(
+                                            fault, "fix the cause, or choose another disk with --backing"))
                                     .toList()));
                         }
                         return prepare(group, wipe && !dryRun ? asked : List.of(), volumes, Action.WIPE)

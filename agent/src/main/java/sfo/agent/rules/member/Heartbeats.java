@@ -1,0 +1,172 @@
+package sfo.agent.rules.member;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.group.GroupRules.Conclusion;
+import sfo.agent.rules.group.GroupRules.Standing;
+import sfo.agent.rules.member.core.DecisionContext;
+import sfo.agent.rules.member.core.Dispatch;
+import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.failover.AutomaticFailover;
+import sfo.protocol.model.Claim;
+import sfo.protocol.peer.GroupMessage;
+import sfo.protocol.peer.GroupMessage.Beat;
+
+/** Composes this member's heartbeats from all machines, and passes a peer's heartbeat to each of them. */
+final class Heartbeats {
+    private static final BiConsumer<Sender, Conclusion> CONCLUSIONS = new Dispatch<Conclusion, Sender>(Conclusion.class)
+            .on(Conclusion.Adopt.class, (s, adopt) -> s.m.claims.adopt(adopt.claim(), "reported by " + s.peer))
+            .on(Conclusion.Conflict.class, (s, conflict) -> s.m.claims.onConflict(conflict.other()))
+            .on(Conclusion.Release.class, (s, release) -> s.m.sagas.release())
+            .on(Conclusion.Confirmed.class, (s, confirmed) -> s.m.resume.onConfirmed(s.peer + " confirmed the claim"))
+            .on(Conclusion.AskDefinition.class, (s, ask) -> s.m.context.askDefinition(s.peer))
+            .on(Conclusion.SendDefinition.class, (s, send) -> s.m.context.sendDefinition(s.peer))
+            .on(Conclusion.PermitUsed.class, (s, used) -> s.m.giver.commit(s.peer + " is serving the group"))
+            .on(
+                    Conclusion.PermitUnused.class,
+                    (s, unused) -> s.m.giver.onUnused(
+                            s.peer,
+                            s.peer + " did not take over; for the cause, on " + s.peer + ", run: sfo history "
+                                    + s.m.context.group()))
+            .complete();
+
+    private record Sender(Machines m, String peer) {}
+
+    private Heartbeats() {}
+
+    static void receive(Machines m, Beat beat) {
+        DecisionContext context = m.context;
+        String from = beat.from();
+        Optional<Beat> previous = m.liveness.heartbeat(from);
+        m.liveness.onHeartbeat(beat);
+        if (!context.exists()) {
+            if (!context.journal().destroyed()) {
+                m.definitions.onHeartbeatAsOutsider(beat);
+            }
+            return;
+        }
+        boolean ownsClaim = beat.claim().appliance().equals(from);
+        if (ownsClaim) {
+            m.lease.onActiveHeard(from);
+        }
+        context.emit(new MemberEffect.PeerMirrors(from, beat.mirrors()));
+        m.liveness.expectHeartbeat(from);
+        if (previous.isEmpty()) {
+            context.send(from, compose(m));
+        }
+        if (beat.leavesFor().equals(context.self())
+                && previous.map(Beat::leavesFor).orElse("").isEmpty()) {
+            m.receiver.onAnnounced(from);
+        }
+        conclude(m, beat);
+        if (beat.claim().equals(context.claim()) && beat.leased()) {
+            m.lease.bind();
+        }
+        if (beat.claim().equals(context.claim()) && beat.standingBy() && !ownsClaim) {
+            m.lease.onReleased(from);
+        }
+        m.lease.renew();
+        m.change.onHeartbeat();
+        m.replicas.stopAnnounced();
+        m.standby.poll();
+        m.failover.beginIfDue();
+        m.election.catchUp();
+    }
+
+    private static void conclude(Machines m, Beat beat) {
+        DecisionContext context = m.context;
+        Claim highest = beat.claim().compareTo(context.claim()) > 0 ? beat.claim() : context.claim();
+        long confirmations = highest.appliance().equals(context.self()) ? m.election.confirmations(highest) : 0;
+        GroupRules.onBeat(context.journal(), context.self(), context.me().boot(), m.giver.permit(), beat, confirmations)
+                .forEach(conclusion -> CONCLUSIONS.accept(new Sender(m, beat.from()), conclusion));
+    }
+
+    /**
+     * An appliance that was frozen learns from a hello that it was failed over. Heartbeats reach it only when its peers
+     * have reconnected, which can take half a minute (ADR 0005).
+     */
+    static void onHello(Machines m, Input.Hello hello) {
+        DecisionContext context = m.context;
+        Claim claim = hello.claim();
+        if (context.isActive()
+                && context.otherVoters().contains(hello.from()) // Other appliances may have a group with this name.
+                && claim.outranks(context.claim())
+                && claim.appliance().equals(hello.from())
+                // The outcome of a handover is taken only from the receiver's messages.
+                && m.giver.permit().isNone()
+                && !GroupRules.isOwnOffer(context.journal(), claim)) {
+            m.claims.adopt(claim, "reported by " + hello.from());
+            m.sagas.release();
+        }
+    }
+
+    static void onTick(Machines m) {
+        DecisionContext context = m.context;
+        if (!context.exists()) {
+            return;
+        }
+        m.claims.recoverFrom(m.replicas.states());
+        m.lease.renew();
+        if (!m.liveness.detectSilence()) {
+            send(m); // Otherwise the stored event sends them.
+        } else if (context.isActive()) {
+            context.emit(new MemberEffect.SayHello()); // It may be this appliance that was frozen.
+        }
+        if (context.isActive() && context.journal().openOperation().isEmpty()) {
+            context.emit(new MemberEffect.ListConnections());
+        }
+        if (context.standing() == Standing.SUPERSEDED) {
+            m.sagas.release();
+        }
+    }
+
+    static void send(Machines m) {
+        toVoters(m).forEach(m.context::emit);
+    }
+
+    /** To the other voters, and to an owner of the claim that is no longer one. */
+    static List<MemberEffect> toVoters(Machines m) {
+        DecisionContext context = m.context;
+        if (context.journal()
+                .definition()
+                .filter(group -> group.hasVoter(context.self()))
+                .isEmpty()) {
+            return List.of();
+        }
+        GroupMessage heartbeat = compose(m);
+        Stream<String> removedOwner = Stream.of(context.claim().appliance())
+                .filter(owner -> !owner.isEmpty() && !context.definition().hasVoter(owner));
+        return Stream.concat(context.otherVoters().stream(), removedOwner)
+                .<MemberEffect>map(to -> new MemberEffect.Send(to, heartbeat))
+                .toList();
+    }
+
+    private static GroupMessage compose(Machines m) {
+        DecisionContext context = m.context;
+        if (context.journal().destroyed()) {
+            return new GroupMessage.Destroyed(context.self(), context.group());
+        }
+        boolean active = context.isActive();
+        return new Beat(
+                context.self(),
+                context.group(),
+                context.me().boot(),
+                context.journal().version(),
+                context.claim(),
+                active,
+                context.servesNothing(),
+                m.replicas.announced(m.standby.isInProgress()),
+                active ? m.liveness.connections(context.self()) : List.of(),
+                m.liveness.newMark(),
+                m.liveness.heartbeats().stream().collect(Collectors.toUnmodifiableMap(Beat::from, Beat::mark)),
+                context.journal().abstains() || !m.lease.mayConfirm(),
+                active && m.lease.announcesBound(),
+                m.preparation.destination(),
+                AutomaticFailover.stopReason(context.journal()));
+    }
+}

@@ -1,0 +1,91 @@
+package sfo.agent.rules.member;
+
+import java.util.function.BiConsumer;
+import sfo.agent.rules.group.GroupState;
+import sfo.agent.rules.member.change.ChangeMachine;
+import sfo.agent.rules.member.change.DefinitionReceiver;
+import sfo.agent.rules.member.change.StandbyChange;
+import sfo.agent.rules.member.core.CurrentOperation;
+import sfo.agent.rules.member.core.DecisionContext;
+import sfo.agent.rules.member.core.Member;
+import sfo.agent.rules.member.core.Moment;
+import sfo.agent.rules.member.core.Signal;
+import sfo.agent.rules.member.election.Claims;
+import sfo.agent.rules.member.election.ElectionMachine;
+import sfo.agent.rules.member.failover.AutomaticFailover;
+import sfo.agent.rules.member.failover.FailoverMachine;
+import sfo.agent.rules.member.failover.Preflight;
+import sfo.agent.rules.member.handover.HandoverGiver;
+import sfo.agent.rules.member.handover.HandoverPreparation;
+import sfo.agent.rules.member.handover.HandoverReceiver;
+import sfo.agent.rules.member.lease.LeaseMachine;
+import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.agent.rules.member.replication.LocalReplicas;
+import sfo.agent.rules.member.serving.ResumeMachine;
+import sfo.agent.rules.member.serving.Sagas;
+import sfo.agent.rules.member.serving.ServiceMonitor;
+import sfo.protocol.events.GroupEvent;
+
+/** A member's machines for one decision, in dependency order: each is given only machines that precede it. */
+final class Machines {
+    final DecisionContext context;
+    final CurrentOperation operation;
+    final LivenessMachine liveness;
+    final LocalReplicas replicas;
+    final LeaseMachine lease;
+    final Claims claims;
+    final ElectionMachine election;
+    final Sagas sagas;
+    final ServiceMonitor monitor;
+    final ResumeMachine resume;
+    final DefinitionReceiver definitions;
+    final StandbyChange standby;
+    final ChangeMachine change;
+    final HandoverPreparation preparation;
+    final HandoverGiver giver;
+    final HandoverReceiver receiver;
+    final Preflight preflight;
+    final AutomaticFailover automatic;
+    final FailoverMachine failover;
+    final Forwarding forwarding;
+
+    private final long definedAt;
+
+    Machines(Member me, GroupState journal, Memory memory, Moment now, BiConsumer<Machines, Signal> signals) {
+        context = new DecisionContext(me, journal, memory.operation(), now, signal -> signals.accept(this, signal));
+        operation = context.operation();
+        definedAt = memory.definedAt();
+        liveness = new LivenessMachine(context, memory.liveness());
+        replicas = new LocalReplicas(context, memory.replicas(), liveness);
+        lease = new LeaseMachine(context, memory.lease(), liveness);
+        claims = new Claims(context, liveness, lease);
+        election = new ElectionMachine(context, liveness, lease, claims);
+        sagas = new Sagas(context, liveness);
+        monitor = new ServiceMonitor(context, memory.monitor());
+        resume = new ResumeMachine(context, memory.resume(), replicas, lease, claims, election, sagas, monitor);
+        definitions = new DefinitionReceiver(context, lease, claims, election, sagas);
+        standby = new StandbyChange(context, liveness, replicas);
+        change = new ChangeMachine(context, definedAt, liveness, claims, sagas, monitor, resume, standby);
+        preparation = new HandoverPreparation(context, liveness, replicas, sagas, standby);
+        giver = new HandoverGiver(context, memory.giver(), liveness, replicas, lease, claims, election);
+        receiver = new HandoverReceiver(context, memory.receiver(), lease, claims, sagas);
+        preflight = new Preflight(context, liveness, replicas, lease, monitor, giver);
+        automatic = new AutomaticFailover(context, liveness, replicas, resume);
+        failover = new FailoverMachine(context, liveness, lease, claims, election, sagas, preflight, automatic);
+        forwarding = new Forwarding(context, liveness);
+    }
+
+    Memory memory() {
+        boolean defined = context.events().stream().anyMatch(GroupEvent.Defined.class::isInstance);
+        return new Memory(
+                liveness.memory(),
+                replicas.memory(),
+                lease.memory(),
+                monitor.memory(),
+                resume.memory(),
+                giver.memory(),
+                receiver.memory(),
+                defined ? context.now().nanos() : definedAt,
+                operation.current());
+    }
+}

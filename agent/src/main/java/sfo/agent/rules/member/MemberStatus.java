@@ -1,0 +1,92 @@
+package sfo.agent.rules.member;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.group.GroupRules.Standing;
+import sfo.agent.rules.group.GroupState;
+import sfo.agent.rules.member.core.Member;
+import sfo.agent.rules.member.failover.AutomaticFailover;
+import sfo.protocol.model.AutoFailover;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
+import sfo.protocol.peer.GroupMessage.Beat;
+
+/** Describes a member's state for {@code sfo status}. */
+public final class MemberStatus {
+    private MemberStatus() {}
+
+    /** What the member waits for; empty if nothing. */
+    public static String waitsFor(Member me, GroupState journal, Memory memory, long nanos) {
+        if (journal.conflict().isPresent()) {
+            return "for an operator: there are two conflicting claims of generation "
+                    + journal.claim().generation() + " ("
+                    + journal.claim().tag() + " and " + journal.conflict().get().tag()
+                    + "); on the appliance that should be active, run: sfo resolve " + me.group();
+        }
+        if (journal.abstains()) {
+            return "to hear from all other members: " + me.self()
+                    + " may have lost claim records and does not vote until then; if a member is permanently lost, run: sfo resolve "
+                    + me.group();
+        }
+        Standing standing = GroupRules.standing(journal, me.self(), me.boot());
+        if (standing == Standing.UNCONFIRMED) {
+            return waitsToResume(me, memory);
+        }
+        if (standing == Standing.HOLDS
+                && journal.definition().filter(GroupDefinition::gated).isPresent()
+                && memory.lease().isExpired(nanos)) {
+            return "paused: the lease has expired, and the failover interfaces pass no traffic until a majority of voters renews it; to check the voters, run: sfo members";
+        }
+        return memory.giver()
+                .undecided()
+                .map(expired -> "to learn whether " + expired.offer().claim().appliance()
+                        + " took over the group after the handover; if you have verified that it did not, run: sfo resolve "
+                        + me.group()
+                        + (expired.mayLackWrites() ? "; if it did, the writes that it accepted are missing here" : ""))
+                .orElse("");
+    }
+
+    private static String waitsToResume(Member me, Memory memory) {
+        Optional<Beat> diverged = memory.liveness().heartbeats().values().stream()
+                .filter(beat -> !GroupRules.hasNothingAlone(beat))
+                .findFirst();
+        if (diverged.isPresent()) {
+            return "for an operator: split brain, " + diverged.get().from() + " has writes that " + me.self()
+                    + " never received; to serve without those writes (they are saved as a split-brain copy), run: sfo resume "
+                    + me.group();
+        }
+        if (!memory.resume().lastFailure().isEmpty()) {
+            return "to retry a failed resume: " + memory.resume().lastFailure()
+                    + "; the agent retries at increasing intervals; to retry now, run: sfo resume " + me.group();
+        }
+        return "for another member to confirm that " + me.self()
+                + " is still the active appliance; if all other members are down, run: sfo resume " + me.group();
+    }
+
+    /** What keeps automatic failover from running although it is turned on, on this appliance and on those that respond. */
+    public static List<Reason> automaticFailover(Member me, GroupState journal, Memory memory) {
+        Optional<AutoFailover> setting = journal.definition().flatMap(GroupDefinition::autoFailover);
+        if (setting.isEmpty()) {
+            return List.of();
+        }
+        Map<String, String> stops = new TreeMap<>(Map.of(me.self(), AutomaticFailover.stopReason(journal)));
+        memory.liveness().heartbeats().forEach((member, beat) -> stops.put(member, beat.autoStopped()));
+        return Stream.concat(
+                        Stream.of("automatic failover has stopped after two failovers within an hour")
+                                .filter(text -> setting.get().suspended()),
+                        stops.entrySet().stream()
+                                .filter(stop -> !stop.getValue().isEmpty())
+                                .map(stop ->
+                                        "automatic failover has stopped on " + stop.getKey() + ": " + stop.getValue()))
+                .map(text -> ReasonCode.AUTO_FAILOVER_STOPPED.warns(
+                        text,
+                        "after fixing the cause, on the active appliance run: sfo group set " + me.group()
+                                + " --auto-failover on"))
+                .toList();
+    }
+}

@@ -1,0 +1,121 @@
+package sfo.agent.rules.member.change;
+
+import java.util.function.BiConsumer;
+import sfo.agent.rules.member.core.Answers;
+import sfo.agent.rules.member.core.CurrentOperation;
+import sfo.agent.rules.member.core.DecisionContext;
+import sfo.agent.rules.member.core.Dispatch;
+import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.election.Claims;
+import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.agent.rules.member.serving.ResumeMachine;
+import sfo.agent.rules.member.serving.Sagas;
+import sfo.agent.rules.member.serving.ServiceMonitor;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.peer.GroupMessage;
+
+/** Chooses how a definition is changed, and passes each input to the handler of the current {@link ChangeState}. */
+public final class ChangeMachine {
+    private static final BiConsumer<ChangeMachine, ChangeState> POLL = new Dispatch<ChangeState, ChangeMachine>(
+                    ChangeState.class)
+            .on(ChangeState.Offering.class, (machine, state) -> machine.lifecycle.poll(state))
+            .on(ChangeState.Distributing.class, (machine, state) -> machine.addresses.poll(state))
+            .on(ChangeState.Settling.class, (machine, state) -> machine.quorum.poll())
+            .ignore(ChangeState.Adjusting.class)
+            .on(ChangeState.Announcing.class, (machine, state) -> machine.standby.poll())
+            .on(ChangeState.Switching.class, (machine, state) -> machine.standby.poll())
+            .complete();
+
+    private final DecisionContext context;
+    private final CurrentOperation operation;
+    private final GroupLifecycle lifecycle;
+    private final ResourceChange resources;
+    private final AddressChange addresses;
+    private final QuorumChange quorum;
+    private final OfflineChange offline;
+    private final StandbyChange standby;
+
+    /** @param definedAt when the definition was last stored, by the monotonic clock */
+    public ChangeMachine(
+            DecisionContext context,
+            long definedAt,
+            LivenessMachine liveness,
+            Claims claims,
+            Sagas sagas,
+            ServiceMonitor monitor,
+            ResumeMachine resume,
+            StandbyChange standby) {
+        this.context = context;
+        this.operation = context.operation();
+        this.lifecycle = new GroupLifecycle(context, claims, sagas);
+        this.resources = new ResourceChange(context, sagas, monitor);
+        this.addresses = new AddressChange(context, resources);
+        this.quorum = new QuorumChange(context, definedAt, liveness, resources);
+        this.offline = new OfflineChange(context, liveness, resume);
+        this.standby = standby;
+    }
+
+    public GroupLifecycle lifecycle() {
+        return lifecycle;
+    }
+
+    public void begin(OperatorRequest.Change request) {
+        if (!context.isActive() && !offline.isPossible()) {
+            operation.finish(Answers.wrongAppliance(context, "change"));
+            return;
+        }
+        if (context.journal().abstains()) {
+            // The change could get the version number of one that the journal has lost.
+            operation.refuse("cannot change group " + context.group() + ": " + context.self()
+                    + " may have lost earlier changes and must first hear from all other members. No changes were made. If a member is permanently lost, run: sfo resolve "
+                    + context.group());
+            return;
+        }
+        GroupDefinition current = context.definition();
+        GroupDefinition changed;
+        try {
+            changed = request.change().apply(current);
+        } catch (IllegalArgumentException refused) {
+            operation.finish(Answer.of(ExitCode.USAGE, String.valueOf(refused.getMessage())));
+            return;
+        }
+        if (!context.isActive()) {
+            offline.make(changed);
+        } else if (changed.equals(current.above(current.version())) && quorum.isPending(request)) {
+            quorum.awaitVoters();
+        } else if (addresses.addsAddress(changed)) {
+            addresses.begin(changed);
+        } else if (changed.agreed().equals(current.agreed())) {
+            resources.begin(changed);
+        } else {
+            quorum.begin(changed, request.override());
+        }
+    }
+
+    public void poll() {
+        operation.stage(ChangeState.class).ifPresent(state -> POLL.accept(this, state));
+    }
+
+    public void onHeartbeat() {
+        quorum.complete();
+    }
+
+    public void onStored(GroupMessage.DefinitionKept answer) {
+        operation.stage(ChangeState.Offering.class).ifPresent(state -> lifecycle.onStored(state, answer));
+        operation.stage(ChangeState.Distributing.class).ifPresent(state -> addresses.onStored(state, answer));
+    }
+
+    public void onAdjusted(Input.SagaAdjusted input) {
+        operation
+                .stage(ChangeState.Adjusting.class)
+                .filter(state -> state.id().equals(input.id()))
+                .ifPresent(state -> resources.onAdjusted(state, input.result()));
+    }
+
+    public void onSagaServes(Input.SagaServes input) {
+        resources.reconcile(input.saga(), input.state());
+    }
+}

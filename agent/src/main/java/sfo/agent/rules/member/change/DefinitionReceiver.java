@@ -1,0 +1,166 @@
+package sfo.agent.rules.member.change;
+
+import java.util.Optional;
+import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.member.core.DecisionContext;
+import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.election.Claims;
+import sfo.agent.rules.member.election.ElectionMachine;
+import sfo.agent.rules.member.lease.LeaseMachine;
+import sfo.agent.rules.member.serving.Sagas;
+import sfo.protocol.events.GroupEvent;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.peer.GroupMessage;
+import sfo.protocol.peer.GroupMessage.Beat;
+
+/** Stores the definitions that peers send. */
+public final class DefinitionReceiver {
+    private final DecisionContext context;
+    private final LeaseMachine lease;
+    private final Claims claims;
+    private final ElectionMachine election;
+    private final Sagas sagas;
+
+    public DefinitionReceiver(
+            DecisionContext context, LeaseMachine lease, Claims claims, ElectionMachine election, Sagas sagas) {
+        this.context = context;
+        this.lease = lease;
+        this.claims = claims;
+        this.election = election;
+        this.sagas = sagas;
+    }
+
+    public void onDefinition(GroupMessage.Definition message) {
+        if (message.claim().isNone()) {
+            onOffer(message);
+            return;
+        }
+        GroupDefinition definition = message.definition();
+        boolean known = context.journal().definition().isPresent();
+        boolean voter = definition.hasVoter(context.self());
+        if (definition.version() > context.journal().version()) {
+            if (context.ownsClaim()
+                    && !context.servesNothing()
+                    && !message.claim().outranks(context.claim())) {
+                overrule(message);
+            } else if (voter || known) {
+                store(definition); // This is also how a voter learns that it was removed.
+            }
+        }
+        // Every voter stores a group before it is claimed. Only one that is being added has never known it.
+        if (!known && definition.electorates().get(0).contains(context.self())) {
+            election.abstain(
+                    "this appliance had no record of the group, which is active on "
+                            + message.claim().appliance(),
+                    context.now().wall());
+        }
+        if ((voter || context.exists())
+                && message.claim().outranks(context.claim())
+                && !GroupRules.isOwnOffer(context.journal(), message.claim())) {
+            claims.adopt(message.claim(), "received with the group definition");
+        }
+        if (!voter && !context.ownsClaim() && context.journal().servingSaga().isPresent()) {
+            sagas.release(); // No heartbeat will arrive to trigger it.
+        }
+        answer(message, context.journal().version(), notAVoter(definition));
+    }
+
+    /** A former active appliance changed the definition while it was cut off. What is served here takes precedence. */
+    private void overrule(GroupMessage.Definition other) {
+        boolean older = other.definition().generation() <= context.claim().generation();
+        if (older && context.operation().isEmpty() && !context.journal().abstains()) {
+            context.define(context.definition().above(other.definition().version()));
+            context.sendDefinition(other.from());
+        }
+    }
+
+    /** A new group must be above the version and the claims of a destroyed one with the same name. */
+    private void onOffer(GroupMessage.Definition message) {
+        GroupDefinition offer = message.definition();
+        boolean stored = context.exists() && offer.equals(context.definition());
+        Optional<String> refusal = notAVoter(offer).or(() -> nameTaken(stored));
+        long generation = context.claim().generation();
+        boolean above = offer.version() > context.journal().version() && offer.generation() > generation;
+        if (refusal.isEmpty() && above && !stored) {
+            store(offer);
+        }
+        GroupDefinition least = stored || above
+                ? offer
+                : offer.above(context.journal().version()).under(generation + 1);
+        answer(message, least.version(), refusal);
+    }
+
+    private Optional<String> notAVoter(GroupDefinition definition) {
+        return definition.hasVoter(context.self())
+                ? Optional.empty()
+                : Optional.of(context.self() + " is not a member of the group");
+    }
+
+    private Optional<String> nameTaken(boolean offerStored) {
+        if (context.exists() && context.isClaimed() && !offerStored) {
+            return Optional.of("a group with that name already exists; on " + context.self() + ", run: sfo group show "
+                    + context.group());
+        }
+        return context.operation()
+                .request(OperatorRequest.Create.class)
+                .map(create -> "a group with that name is also being created on " + context.self());
+    }
+
+    private void store(GroupDefinition definition) {
+        if (!context.exists()) {
+            lease.onBecameVoter();
+        }
+        context.storeDefinition(definition);
+    }
+
+    private void answer(GroupMessage.Definition message, long version, Optional<String> refusal) {
+        context.send(
+                message.from(), new GroupMessage.DefinitionKept(context.self(), context.group(), version, refusal));
+    }
+
+    /** Only the owner of the claim destroys a group, and only the home withdraws its offer. */
+    public void onDestroyed(GroupMessage.Destroyed message) {
+        if (!context.exists() || context.journal().servingSaga().isPresent()) {
+            return;
+        }
+        String owner = context.isClaimed()
+                ? context.claim().appliance()
+                : context.definition().home();
+        boolean applies = message.offer() == 0
+                || (!context.isClaimed() && message.offer() == context.journal().version());
+        if (applies && message.from().equals(owner)) {
+            context.store(GroupEvent.Destroyed::new);
+        }
+    }
+
+    /** Handles a heartbeat from a peer that considers this appliance a voter, although it has no part in the group. */
+    public void onHeartbeatAsOutsider(Beat beat) {
+        Claim claim = beat.claim();
+        if (beat.definitionVersion() > context.journal().version()) {
+            if (!claim.isNone()) {
+                context.askDefinition(beat.from()); // The journal was lost, or this appliance has been added.
+            } else if (context.operation().isEmpty()) {
+                // The peer still stores an offer of a group that was never created.
+                context.send(
+                        beat.from(),
+                        new GroupMessage.Destroyed(context.self(), context.group(), beat.definitionVersion()));
+            }
+            return;
+        }
+        if (claim.appliance().equals(context.self())
+                && !context.claim().outranks(claim)
+                && !claims.isProposing(claim)) {
+            // This appliance won the claim and was removed from the group. No other appliance would return it.
+            String former = context.claim().appliance();
+            String to = context.definition().members().contains(former)
+                    ? former
+                    : context.definition().home();
+            claims.decline(to, claim, "returned by an appliance that is not a member");
+        }
+        if (beat.definitionVersion() < context.journal().version()
+                || context.claim().outranks(claim)) {
+            context.sendDefinition(beat.from());
+        }
+    }
+}

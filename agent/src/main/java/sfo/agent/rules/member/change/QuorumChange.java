@@ -1,0 +1,137 @@
+package sfo.agent.rules.member.change;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.group.LeaseRules;
+import sfo.agent.rules.member.core.Answers;
+import sfo.agent.rules.member.core.CurrentOperation;
+import sfo.agent.rules.member.core.DecisionContext;
+import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Requests.Operator;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Lease;
+import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.Terms;
+
+/**
+ * Changes the quorum settings (members, voters and lease) while the group is served (ADR 0007).
+ *
+ * <p>At first both the old and the new settings apply on every appliance that knows of the change: a majority of each
+ * is required, the active appliance uses the shorter lease, waiting appliances use the longer one, and the lease's
+ * traffic gate stays as it was. The active appliance drops the old settings once a majority of each knows of the
+ * change. From then on no appliance can win a vote under the old settings alone, because a voter votes only if its
+ * definition is the one named in the request.
+ *
+ * <p>A gate is created before anything relies on it, and removed only when nothing does. The next active appliance
+ * continues an unfinished change.
+ */
+final class QuorumChange {
+    private final DecisionContext context;
+    private final CurrentOperation operation;
+    private final long definedAt;
+    private final LivenessMachine liveness;
+    private final ResourceChange resources;
+
+    QuorumChange(DecisionContext context, long definedAt, LivenessMachine liveness, ResourceChange resources) {
+        this.context = context;
+        this.operation = context.operation();
+        this.definedAt = definedAt;
+        this.liveness = liveness;
+        this.resources = resources;
+    }
+
+    /**
+     * @param both the definition with the old and the new settings, or with the old ones alone again
+     * @param override the operator's statement that the silent voters are permanently lost
+     */
+    void begin(GroupDefinition both, Optional<String> override) {
+        Set<String> responding = liveness.selfAnd(beat -> true);
+        if (both.former().isEmpty()) {
+            resources.begin(both);
+        } else if (GroupRules.isMajority(both.on(both.former().get()), responding)) {
+            context.define(both);
+            awaitVoters();
+        } else if (override.isPresent()) {
+            resources.begin(both.settled());
+        } else {
+            operation.refuse(
+                    "cannot change the quorum settings of " + context.group()
+                            + ": a majority of voters must confirm the change. No changes were made. To check the voters, run: sfo members",
+                    ReasonCode.NO_MAJORITY.blocks(
+                            "current voters that are not responding: " + votersOutside(responding),
+                            "start their agents; or, to replace or remove an appliance that is permanently lost, add --override \"REASON\""));
+        }
+    }
+
+    /** Whether the request asks for the settings of an unfinished change. */
+    boolean isPending(OperatorRequest.Change request) {
+        return context.definition()
+                .former()
+                .map(context.definition()::towards)
+                .filter(old -> !request.change().apply(old).agreed().equals(old.agreed()))
+                .isPresent();
+    }
+
+    void awaitVoters() {
+        operation.enter(new ChangeState.Settling());
+        operation.showRunning("terms", "Confirm the quorum settings with the voters", "");
+    }
+
+    /** Drops the old settings as soon as that is safe, also if no operator is waiting. */
+    void complete() {
+        boolean safe = context.exists()
+                && context.definition().former().isPresent()
+                && context.isActive()
+                && !context.journal().abstains()
+                && context.journal().openOperation().isEmpty()
+                && (operation.isEmpty() || operation.isIn(ChangeState.Settling.class))
+                && GroupRules.isMajority(context.definition(), informed())
+                && context.isPast(definedAt + oldLease().toNanos());
+        if (!safe) {
+            return;
+        }
+        if (operation.isEmpty()) {
+            operation.start("", new OperatorRequest.Change(GroupDefinition::settled, "", new Operator(0, "agent", "")));
+        }
+        resources.begin(context.definition().settled());
+    }
+
+    void poll() {
+        Duration limit = CurrentOperation.PEER_TIMEOUT.plus(oldLease());
+        if (!context.isActive()) {
+            operation.finish(Answers.activeChanged(context));
+        } else if (operation.hasWaited(limit)) {
+            String missing = votersOutside(informed());
+            resources.restoreQuorumSettings();
+            operation.finish(Answer.of(
+                    ExitCode.ROLLED_BACK,
+                    "the change was rolled back and the old quorum settings still apply: " + missing
+                            + " did not confirm the new settings within " + limit.toSeconds() + " s"));
+        }
+    }
+
+    /** A longer old lease must expire before the voters wait only for the new one. */
+    private Duration oldLease() {
+        Optional<Lease> old = context.definition().former().flatMap(Terms::lease);
+        boolean shortened =
+                old.isPresent() && !LeaseRules.shortest(context.definition()).equals(old);
+        return shortened ? LeaseRules.lasts(old.get()) : Duration.ZERO;
+    }
+
+    private Set<String> informed() {
+        return liveness.selfAnd(
+                beat -> beat.definitionVersion() >= context.journal().version());
+    }
+
+    private String votersOutside(Set<String> voters) {
+        return context.otherVoters().stream()
+                .filter(voter -> !voters.contains(voter))
+                .collect(Collectors.joining(", "));
+    }
+}

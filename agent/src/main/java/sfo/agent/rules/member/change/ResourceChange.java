@@ -1,0 +1,144 @@
+package sfo.agent.rules.member.change;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import sfo.agent.rules.definition.InterfaceRules;
+import sfo.agent.rules.definition.UnitRules;
+import sfo.agent.rules.member.core.Answers;
+import sfo.agent.rules.member.core.CurrentOperation;
+import sfo.agent.rules.member.core.DecisionContext;
+import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.serving.Sagas;
+import sfo.agent.rules.member.serving.ServiceMonitor;
+import sfo.agent.rules.saga.AdjustResult;
+import sfo.agent.rules.saga.InterfaceRestart;
+import sfo.agent.rules.saga.SagaRequest;
+import sfo.agent.rules.saga.SagaState;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.events.GroupEvent;
+import sfo.protocol.model.FailoverInterface;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Nic;
+import sfo.protocol.plan.Plan;
+
+/** Has the serving saga change the resources, and stores the definition only after it has succeeded (I2). */
+final class ResourceChange {
+    private final DecisionContext context;
+    private final CurrentOperation operation;
+    private final Sagas sagas;
+    private final ServiceMonitor monitor;
+
+    ResourceChange(DecisionContext context, Sagas sagas, ServiceMonitor monitor) {
+        this.context = context;
+        this.operation = context.operation();
+        this.sagas = sagas;
+        this.monitor = monitor;
+    }
+
+    void begin(GroupDefinition target) {
+        begin(target, Optional.empty());
+    }
+
+    void begin(GroupDefinition target, Optional<List<FailoverInterface>> previous) {
+        String saga = context.journal().servingSaga().orElseThrow();
+        String id = context.newId();
+        operation.enter(new ChangeState.Adjusting(id, target, previous), saga);
+        context.tellSaga(saga, new SagaRequest.Adjust(id, sagas.planLocal(target)));
+    }
+
+    void onAdjusted(ChangeState.Adjusting state, AdjustResult result) {
+        OperatorRequest.Change request =
+                operation.request(OperatorRequest.Change.class).orElseThrow();
+        if (!context.ownsClaim()) {
+            operation.finish(Answers.activeChanged(context));
+        } else if (result.applied()) {
+            boolean votersAgreed = context.definition().former().isPresent()
+                    || context.definition().agreed().equals(state.target().agreed());
+            context.define(state.target());
+            request.override()
+                    .filter(why -> !votersAgreed)
+                    .ifPresent(why -> context.store((n, at) -> new GroupEvent.Overridden(n, why, at)));
+            operation.finish(Answer.done(request.done()));
+        } else if (result.rollbackFailed() && restartsInterface(state)) {
+            monitor.probeSoon(); // The probe repairs the interface, and reconcile() then corrects the definition.
+            operation.finish(Answer.of(
+                    ExitCode.NEEDS_ATTENTION,
+                    "the change failed and clients may be unable to reach the group: " + result.error()
+                            + ". The agent keeps trying to restore the previous interface. To check, run: sfo status "
+                            + context.group()));
+        } else {
+            state.previous()
+                    .ifPresent(previous -> context.define(context.definition().withInterfaces(previous)));
+            if (state.target().former().isEmpty()) {
+                restoreQuorumSettings();
+            }
+            operation.finish(Answer.of(
+                    ExitCode.ROLLED_BACK,
+                    "the change was rolled back and the group is served as before: " + result.error()));
+        }
+    }
+
+    /** Safe at any time, because every voter that knows both settings also votes under the old ones. */
+    void restoreQuorumSettings() {
+        context.definition()
+                .former()
+                .ifPresent(former -> context.define(context.definition().towards(former)));
+    }
+
+    private boolean restartsInterface(ChangeState.Adjusting state) {
+        return state.previous().isPresent()
+                || state.target().interfaces().stream()
+                        .anyMatch(slot -> InterfaceRestart.differs(
+                                InterfaceRules.slot(context.definition(), slot.slot()), slot, context.self()));
+    }
+
+    /**
+     * Makes the defined interfaces and units match those that are served. The saga and the definition are stored
+     * separately, so they can differ after an agent stopped during a change.
+     */
+    void reconcile(String sagaId, SagaState saga) {
+        boolean idle = context.exists()
+                && context.isActive()
+                && !context.journal().abstains()
+                && operation.isIdle()
+                && context.journal().servingSaga().equals(Optional.of(sagaId));
+        if (!idle || saga.ended().isEmpty() || saga.back() || saga.adjusting().isPresent()) {
+            return;
+        }
+        GroupDefinition group = context.definition();
+        List<FailoverInterface> interfaces = group.interfaces().stream()
+                .map(slot -> served(slot, saga.plan()))
+                .toList();
+        List<String> units =
+                UnitRules.served(group, saga.plan(), context.journal().skipped());
+        if (!interfaces.equals(group.interfaces()) || !units.equals(group.units())) {
+            context.define(group.withInterfaces(interfaces).withUnits(units));
+            context.warn("group " + context.group()
+                    + ": a change of a failover interface or unit was interrupted; to see the result, run: sfo group show "
+                    + context.group());
+        }
+    }
+
+    /** A plan can have a MAC address for one failover only, and outdated NICs of other members. Neither is adopted. */
+    private static FailoverInterface served(FailoverInterface defined, Plan plan) {
+        return plan.steps().stream()
+                .flatMap(step -> InterfaceRestart.opened(step).stream())
+                .filter(slot -> slot.slot().equals(defined.slot()))
+                .findFirst()
+                .map(slot -> {
+                    Map<String, Nic> nics = new HashMap<>(defined.nics());
+                    nics.computeIfPresent(plan.appliance(), slot.nics()::getOrDefault);
+                    return new FailoverInterface(
+                            slot.slot(),
+                            slot.addresses(),
+                            defined.mac(),
+                            slot.gateways(),
+                            slot.routes(),
+                            Map.copyOf(nics));
+                })
+                .orElse(defined);
+    }
+}

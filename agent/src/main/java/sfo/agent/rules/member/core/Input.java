@@ -1,0 +1,105 @@
+package sfo.agent.rules.member.core;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import sfo.agent.rules.saga.AdjustResult;
+import sfo.agent.rules.saga.SagaState;
+import sfo.protocol.events.SagaEvent;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Target;
+import sfo.protocol.model.Timings;
+import sfo.protocol.model.Volume;
+import sfo.protocol.peer.GroupMessage;
+import sfo.protocol.peer.Hello.GroupClaim;
+
+/** An input to a group member. {@code requestId} identifies the operator's request that receives the answer. */
+public sealed interface Input {
+    record Received(GroupMessage message) implements Input {}
+
+    /** The claim in a peer's hello, which does not need the cluster (ADR 0005). */
+    record Hello(String from, Claim claim) implements Input {}
+
+    /** Sent at every {@link Timings#HEARTBEAT}. */
+    record Tick() implements Input {}
+
+    /** Follows {@link MemberEffect.WakeIn}. */
+    record Wake() implements Input {}
+
+    record Request(String requestId, OperatorRequest request) implements Input {}
+
+    /** An operator enables or disables the mirror of a volume. */
+    record MirrorRequest(String requestId, Volume volume, boolean enabled) implements Input {}
+
+    /** Answers {@link MemberEffect.Assess}; {@code error} says why there is no assessment. */
+    record Assessed(String requestId, OperatorRequest request, Optional<Assessment> assessment, String error)
+            implements Input {}
+
+    /**
+     * Answers {@link MemberEffect.Fence}.
+     *
+     * @param off whether the device confirmed that the power is off
+     * @param detail the device's output, or the error
+     */
+    record Fenced(String requestId, String appliance, boolean off, String detail) implements Input {}
+
+    /** Answers {@link MemberEffect.AskClaims}, with the members that responded. */
+    record PeerClaims(String requestId, Map<String, GroupClaim> claims) implements Input {}
+
+    /** Answers {@link MemberEffect.ReadSaga}. */
+    record SagaRead(String requestId, OperatorRequest request, String saga, SagaState state) implements Input {}
+
+    /** Answers {@link MemberEffect.OpenTargets}; {@code error} is empty if all are open. */
+    record TargetsOpened(Claim offer, List<Target> targets, String error) implements Input {}
+
+    /** Answers {@link MemberEffect.InspectMounts}. */
+    record MountsInspected(String requestId, List<Reason> findings) implements Input {}
+
+    /** Answers {@link MemberEffect.ProbeReceiver}. */
+    record ReceiverProbed(Claim permit, boolean dead) implements Input {}
+
+    /** Follows {@link MemberEffect.ExpectHeartbeat}. */
+    record HeartbeatMissed(String appliance) implements Input {}
+
+    /** Answers {@link MemberEffect.Probe}; {@code at} is when the probe began. */
+    record Probed(String appliance, boolean dead, Instant at) implements Input {}
+
+    /** The local mirror states have changed. */
+    record Mirrors(List<MirrorState> states) implements Input {}
+
+    /** Answers {@link MemberEffect.ListConnections}. */
+    record Connected(List<String> connections) implements Input {}
+
+    /** The saga has released every resource. After a restart, it may already have stored the permit. */
+    record SagaWantsHandOver(String saga, SagaState state) implements Input {}
+
+    record PermitStored(SagaEvent.Permitted permit) implements Input {}
+
+    record SagaAdjusted(String saga, String id, AdjustResult result) implements Input {}
+
+    /** A server of this group has exited. */
+    record ServerEnded() implements Input {}
+
+    /** The serving saga has probed its resources. */
+    record ResourcesProbed(String saga, List<String> faults) implements Input {}
+
+    /** The state of the serving saga, after a probe of its resources. */
+    record SagaServes(String saga, SagaState state) implements Input {}
+
+    record SagaEnded(String saga, SagaState state) implements Input {}
+
+    /** The agent stopped before this saga was stored, so the saga changed nothing. */
+    record SagaNeverOpened(String saga) implements Input {}
+
+    /** Sent after a start, and after a failed write to the journal, which may have lost the last decision. */
+    record JournalRead() implements Input {}
+
+    /** The actor system is stopping. */
+    record Stopped() implements Input {}
+
+    /** An effect threw an unexpected exception. */
+    record EffectFailed(String error) implements Input {}
+}

@@ -1,0 +1,37 @@
+package sfo.agent.rules.member.core;
+
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * One appliance's identity in one group, for the lifetime of its agent.
+ *
+ * @param boot the identity of this boot; a different value means that the host has lost what it was serving
+ * @param repaired when this appliance's journal was repaired, if it may have been missing events since
+ * @param incarnation unique to this run of the agent; the prefix of its heartbeat marks
+ * @param fences by appliance, the fence agent that powers it off from here, if any
+ */
+public record Member(
+        String group,
+        String self,
+        String boot,
+        Optional<Instant> repaired,
+        String incarnation,
+        Mounts mounts,
+        Map<String, String> fences) {
+    /** A member without fence devices. */
+    public Member(
+            String group, String self, String boot, Optional<Instant> repaired, String incarnation, Mounts mounts) {
+        this(group, self, boot, repaired, incarnation, mounts, Map.of());
+    }
+
+    public Optional<String> fenceAgent(String appliance) {
+        return Optional.ofNullable(fences.get(appliance));
+    }
+
+    /** Where a volume of a group is mounted on this host. */
+    public interface Mounts {
+        String of(String group, String volume);
+    }
+}

@@ -1,0 +1,104 @@
+package sfo.agent.rules.member.core;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import sfo.agent.rules.saga.SagaRequest;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.Progress;
+import sfo.protocol.control.Views.EvidenceView;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Volume;
+import sfo.protocol.peer.GroupMessage;
+
+/** The effects to perform, in order, after the events of the same decision are stored. */
+public sealed interface MemberEffect {
+    record Send(String to, GroupMessage message) implements MemberEffect {}
+
+    /** Tells the hello endpoint, the mirrors and the config backups this appliance's role in the group. */
+    record PublishStanding() implements MemberEffect {}
+
+    /** Answers an operator's request. */
+    record Reply(String requestId, Answer answer) implements MemberEffect {}
+
+    record Show(String requestId, Progress progress) implements MemberEffect {}
+
+    record Saga(String saga, SagaRequest order) implements MemberEffect {}
+
+    /**
+     * Runs a failover's pre-flight checks, which change nothing; {@link Input.Assessed} answers.
+     *
+     * @param reported the mirror states that {@code from} last reported while it served
+     * @param death when {@code from} was proved down, if it was
+     * @param justHandedOver whether {@code from} has just received the group from here, and so needs no config backup
+     * @param prove whether to prove that {@code from} is down
+     * @param evidence what is already known about its liveness
+     */
+    record Assess(
+            String requestId,
+            OperatorRequest request,
+            GroupDefinition known,
+            String from,
+            List<MirrorState> reported,
+            Optional<Instant> death,
+            boolean justHandedOver,
+            boolean prove,
+            List<EvidenceView> evidence)
+            implements MemberEffect {}
+
+    /** Powers an appliance off and confirms it; {@link Input.Fenced} answers. */
+    record Fence(String requestId, String appliance) implements MemberEffect {}
+
+    /** Probes the receiver of an expired permit; {@link Input.ReceiverProbed} answers. */
+    record ProbeReceiver(Claim permit, GroupDefinition group, String appliance) implements MemberEffect {}
+
+    /** Restarts an appliance's timer; {@link Input.HeartbeatMissed} follows when it expires. */
+    record ExpectHeartbeat(String appliance, long millis) implements MemberEffect {}
+
+    /** Probes an appliance on every channel; {@link Input.Probed} answers. */
+    record Probe(GroupDefinition group, String appliance) implements MemberEffect {}
+
+    /** Prepares cleanly stopped volumes to receive mirrored writes; {@link Input.TargetsOpened} answers. */
+    record OpenTargets(Claim offer, List<Volume> volumes) implements MemberEffect {}
+
+    /** Looks for local processes that would prevent unmounting; {@link Input.MountsInspected} answers. */
+    record InspectMounts(String requestId, GroupDefinition group) implements MemberEffect {}
+
+    /** Asks the members' hello endpoints which claim they know; {@link Input.PeerClaims} answers. */
+    record AskClaims(String requestId, List<String> members) implements MemberEffect {}
+
+    /** {@link Input.SagaRead} answers. */
+    record ReadSaga(String requestId, OperatorRequest request, String saga) implements MemberEffect {}
+
+    /** Whether diverged writes on this group's replicas may be discarded. */
+    record AcceptLoss(boolean accepted) implements MemberEffect {}
+
+    /** Passes on the mirror states in a peer's heartbeat. */
+    record PeerMirrors(String peer, List<MirrorState> states) implements MemberEffect {}
+
+    /** Starts or stops a volume's mirror, and answers the request. */
+    record SetMirroring(String requestId, Volume volume, boolean enabled) implements MemberEffect {}
+
+    /** Ends a volume's mirror if it still uses this link, even if writes are waiting for it. */
+    record DropMirror(Volume volume, String link) implements MemberEffect {}
+
+    /** {@link Input.Wake} follows after this time, unless another of these replaces it. */
+    record WakeIn(long millis) implements MemberEffect {}
+
+    /** {@link Input.Connected} answers. */
+    record ListConnections() implements MemberEffect {}
+
+    /** {@link Input.Hello} answers, once for each peer that responds. */
+    record SayHello() implements MemberEffect {}
+
+    /** Removes a failed appliance from the cluster's membership (ADR 0003). */
+    record Down(String appliance) implements MemberEffect {}
+
+    /** Lets the group's interfaces pass traffic until this time on the monotonic clock (ADR 0007). */
+    record PassUntil(GroupDefinition group, long nanos) implements MemberEffect {}
+
+    /** Logs a warning. */
+    record Warn(String text) implements MemberEffect {}
+}

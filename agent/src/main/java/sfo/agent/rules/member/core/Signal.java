@@ -1,0 +1,15 @@
+package sfo.agent.rules.member.core;
+
+import sfo.protocol.control.Answer;
+
+/** A notice from a machine to one that it may not import. The router delivers it at once, within the decision. */
+public sealed interface Signal {
+    /** The operation is about to end with this answer. */
+    record Finishing(Answer answer) implements Signal {}
+
+    /** The peers must be sent a heartbeat before the next tick. */
+    record HeartbeatDue() implements Signal {}
+
+    /** The destination of an undo or move has become the standby. */
+    record StandbyChanged(String standby) implements Signal {}
+}

@@ -1,0 +1,120 @@
+package sfo.agent.rules.member.election;
+
+import java.util.Comparator;
+import java.util.List;
+import sfo.agent.rules.group.LeaseRules;
+import sfo.agent.rules.member.core.DecisionContext;
+import sfo.agent.rules.member.lease.LeaseMachine;
+import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.protocol.events.GroupEvent;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.MirrorState;
+
+/** Creates claims and stores them. */
+public final class Claims {
+    private final DecisionContext context;
+    private final LivenessMachine liveness;
+    private final LeaseMachine lease;
+
+    public Claims(DecisionContext context, LivenessMachine liveness, LeaseMachine lease) {
+        this.context = context;
+        this.liveness = liveness;
+        this.lease = lease;
+    }
+
+    /** A claim for this appliance above every known one. */
+    public Claim next() {
+        return next(
+                context.journal().definition().map(GroupDefinition::generation).orElse(0L));
+    }
+
+    /** The same, and also above this generation. */
+    public Claim next(long generation) {
+        return new Claim(Math.max(context.claim().generation(), generation) + 1, context.self(), context.newId());
+    }
+
+    /** Stores a claim that this appliance has made or was permitted. */
+    public void store(Claim claim, String why) {
+        context.store((n, at) -> new GroupEvent.ClaimKnown(n, claim, why, at));
+        liveness.expectHeartbeat(claim.appliance()); // The owner may fail before its first heartbeat.
+    }
+
+    /** Stores a claim that another appliance reported. An appliance that receives a claim this way is bound at once. */
+    public void adopt(Claim claim, String why) {
+        if (isProposing(claim)) {
+            return; // Only the ballot can make it valid.
+        }
+        if (isAbandonedProposal(claim)) {
+            // The votes came after the operator was told that the failover had failed.
+            decline(context.claim().appliance(), claim, "proposal already abandoned when " + why);
+            return;
+        }
+        store(claim, why);
+        if (claim.appliance().equals(context.self())) {
+            lease.bind();
+        }
+    }
+
+    public boolean isProposing(Claim claim) {
+        return context.operation()
+                .stage(Candidacy.class)
+                .filter(candidacy -> candidacy.ballot().claim().equals(claim))
+                .isPresent();
+    }
+
+    /** An appliance that has lost its journal cannot tell an abandoned proposal from a claim that it won. */
+    private boolean isAbandonedProposal(Claim claim) {
+        return claim.appliance().equals(context.self())
+                && !claim.isGivenBack()
+                && !context.journal().abstains()
+                && !context.claim().isNone();
+    }
+
+    /** Supersedes a claim that names this appliance, which never served under it, with one for {@code to}. */
+    public void decline(String to, Claim claim, String why) {
+        boolean bound = LeaseRules.isBound(context.journal());
+        store(returned(to, claim), why);
+        if (bound) {
+            lease.bind(); // The owner stays bound, whether or not it learns of the new claim.
+        }
+    }
+
+    /** Rolls a failover's claim back to the former active appliance, which is bound as soon as it learns of it (I2). */
+    public void rollBack(String to, Claim claim, String why) {
+        adopt(returned(to, claim), why);
+        lease.bind();
+    }
+
+    /** The same for the claim of the saga in progress, if that saga took the group from another appliance. */
+    public void rollBack(String why) {
+        context.journal()
+                .returnsTo()
+                .filter(to -> context.ownsClaim())
+                .ifPresent(to -> rollBack(to, context.claim(), why));
+    }
+
+    private Claim returned(String to, Claim above) {
+        return Claim.givenBack(above.generation() + 1, to, context.newId());
+    }
+
+    /** Only the first conflict is stored; otherwise each heartbeat of a third appliance would store another. */
+    public void onConflict(Claim other) {
+        if (context.journal().conflict().isEmpty()) {
+            context.store((n, at) -> new GroupEvent.ConflictFound(n, other, at));
+        }
+    }
+
+    /** After the journal was lost, the volumes still record the claims under which this appliance served. */
+    public void recoverFrom(List<MirrorState> volumes) {
+        if (context.exists()
+                && context.servesNothing()
+                && context.journal().abstained().isPresent()) {
+            volumes.stream()
+                    .map(MirrorState::claim)
+                    .filter(claim -> claim.appliance().equals(context.self()) && claim.outranks(context.claim()))
+                    .max(Comparator.naturalOrder())
+                    .ifPresent(claim -> adopt(claim, "found on this appliance's volumes"));
+        }
+    }
+}

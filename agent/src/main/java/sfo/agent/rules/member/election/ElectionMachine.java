@@ -1,0 +1,199 @@
+package sfo.agent.rules.member.election;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.member.core.DecisionContext;
+import sfo.agent.rules.member.lease.LeaseMachine;
+import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.protocol.events.GroupEvent;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Terms;
+import sfo.protocol.peer.GroupMessage;
+import sfo.protocol.peer.GroupMessage.Beat;
+
+/** Grants and requests votes. The election's state is the journal, and a candidate's {@link Ballot}. */
+public final class ElectionMachine {
+    private final DecisionContext context;
+    private final LivenessMachine liveness;
+    private final LeaseMachine lease;
+    private final Claims claims;
+
+    public ElectionMachine(DecisionContext context, LivenessMachine liveness, LeaseMachine lease, Claims claims) {
+        this.context = context;
+        this.liveness = liveness;
+        this.lease = lease;
+        this.claims = claims;
+    }
+
+    public ElectionState state() {
+        if (context.journal().abstains()) {
+            return ElectionState.ABSTAINING;
+        }
+        if (!context.servesNothing()) {
+            return ElectionState.SERVING;
+        }
+        return context.operation().isIn(Candidacy.class) ? ElectionState.CANDIDATE : ElectionState.STANDBY;
+    }
+
+    // The voter
+
+    /** A vote is granted if all seven conditions hold. They keep two appliances from being active at once (I1). */
+    public Vote vote(GroupMessage.Propose proposal) {
+        return switch (state()) {
+            // 1. The voter remembers every vote that it has granted.
+            case ABSTAINING -> Vote.ABSTAINING;
+            // 2. The voter has no resources of the group.
+            case SERVING -> Vote.SERVING;
+            // 3. Of two candidates, the one with the lower claim yields.
+            case CANDIDATE ->
+                ownClaim().compareTo(proposal.claim()) < 0 ? voteAsStandby(proposal) : Vote.OWN_CLAIM_HIGHER;
+            case STANDBY -> voteAsStandby(proposal);
+        };
+    }
+
+    private Vote voteAsStandby(GroupMessage.Propose proposal) {
+        // The first release sends no version and no mark, and counts only the members as voters.
+        boolean unversioned = proposal.definitionVersion() == 0;
+        // 4. Both have the same definition, and so agree on the voters and the lease (ADR 0007).
+        if (unversioned
+                ? !hasOnlyMembers()
+                : proposal.definitionVersion() != context.journal().version()) {
+            return Vote.OTHER_DEFINITION;
+        }
+        // 5. The proposal is recent. The candidate's operator may have been told that an older one failed.
+        if (!unversioned && !liveness.isFresh(proposal.heard())) {
+            return Vote.STALE;
+        }
+        // 6. The active appliance is silent here too, and any lease that this voter renewed has expired (ADR 0007).
+        if (!context.ownsClaim() && lease.delaysVote(proposal.from())) {
+            return Vote.ACTIVE_MAY_SERVE;
+        }
+        // 7. The claim is above every other claim that the voter knows.
+        boolean highest =
+                proposal.claim().outranks(context.claim()) || proposal.claim().equals(context.claim());
+        return highest ? Vote.GRANTED : Vote.OUTRANKED;
+    }
+
+    private boolean hasOnlyMembers() {
+        GroupDefinition group = context.definition();
+        return group.equals(group.on(new Terms(List.of(), group.lease())));
+    }
+
+    private Claim ownClaim() {
+        return context.operation().stage(Candidacy.class).orElseThrow().ballot().claim();
+    }
+
+    /** Stores a granted claim and answers with the highest known claim. The answer leaves after the event is stored. */
+    public void answer(GroupMessage.Propose proposal, Vote vote) {
+        long version = proposal.definitionVersion();
+        if (vote != Vote.ABSTAINING && version > context.journal().version()) {
+            context.askDefinition(proposal.from());
+        } else if (vote != Vote.ABSTAINING
+                && version != 0
+                && version < context.journal().version()) {
+            context.sendDefinition(proposal.from());
+        }
+        if (vote == Vote.GRANTED && proposal.claim().outranks(context.claim())) {
+            claims.adopt(proposal.claim(), "proposed by " + proposal.from());
+        }
+        // A claim that was only learned from another voter's heartbeat must not be counted as a vote.
+        boolean conceal = vote == Vote.ABSTAINING
+                || (vote != Vote.GRANTED && context.claim().equals(proposal.claim()));
+        context.send(
+                proposal.from(),
+                new GroupMessage.Acknowledge(
+                        context.self(), context.group(), proposal.claim(), conceal ? Claim.NONE : context.claim()));
+    }
+
+    // The candidate
+
+    /** Asks every voter that has not yet granted the claim. */
+    public void requestVotes(Ballot ballot) {
+        for (String voter : context.otherVoters(ballot.group())) {
+            if (!ballot.isGrantedBy(voter)) {
+                String mark = liveness.heartbeat(voter).map(Beat::mark).orElse("");
+                context.send(
+                        voter,
+                        new GroupMessage.Propose(
+                                context.self(),
+                                context.group(),
+                                ballot.claim(),
+                                ballot.group().version(),
+                                mark));
+            }
+        }
+    }
+
+    public void requestVotes(Claim claim) {
+        requestVotes(new Ballot(context.definition(), claim, Map.of()));
+    }
+
+    /** The voters that have granted the claim. */
+    public Set<String> votes(Ballot ballot) {
+        return withOwnVote(ballot.answers().keySet().stream().filter(ballot::isGrantedBy));
+    }
+
+    /** The voters that could grant a claim now. */
+    public Set<String> availableVoters(GroupDefinition group, String failed) {
+        return withOwnVote(
+                context.otherVoters(group).stream().filter(voter -> !voter.equals(failed) && liveness.canVote(voter)));
+    }
+
+    /**
+     * How many voters confirm right now that this appliance's claim is the highest (I7). None does while a peer has
+     * diverged writes, because voters without a replica must not outvote that peer.
+     */
+    public long confirmations(Claim highest) {
+        if (!liveness.heartbeats().stream().allMatch(GroupRules::hasNothingAlone)) {
+            return 0;
+        }
+        Stream<String> confirming = liveness.heartbeats().stream()
+                .filter(beat -> beat.claim().equals(highest) && beat.standingBy() && liveness.canVote(beat.from()))
+                .map(Beat::from);
+        return GroupRules.agreeing(context.definition(), withOwnVote(confirming));
+    }
+
+    private Set<String> withOwnVote(Stream<String> others) {
+        return Stream.concat(
+                        others,
+                        Stream.of(context.self())
+                                .filter(self -> !context.journal().abstains()))
+                .collect(Collectors.toSet());
+    }
+
+    // Abstention
+
+    public void abstain(String why, Instant since) {
+        context.store((n, at) -> new GroupEvent.Abstained(n, why, since));
+        context.warn(context.self() + " does not vote in group " + context.group()
+                + " until it has heard from all other members: " + why);
+    }
+
+    /** Whatever this appliance has forgotten, one of the others knows. So it votes again once it has heard them all. */
+    public void catchUp() {
+        if (!context.journal().abstains()
+                || !liveness.selfAnd(liveness::isFresh).containsAll(context.otherVoters())) {
+            return;
+        }
+        long newest = liveness.heartbeats().stream()
+                .mapToLong(Beat::definitionVersion)
+                .max()
+                .orElse(0);
+        if (newest > context.journal().version() && context.ownsClaim() && !context.servesNothing()) {
+            context.define(context.definition().above(newest)); // What is being served takes precedence.
+        }
+        if (newest <= context.journal().version()) {
+            endAbstention("heard from " + String.join(", ", context.otherVoters()));
+        }
+    }
+
+    public void endAbstention(String why) {
+        context.store((n, at) -> new GroupEvent.CaughtUp(n, why, at));
+    }
+}

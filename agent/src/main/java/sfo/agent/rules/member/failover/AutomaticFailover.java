@@ -1,0 +1,241 @@
+package sfo.agent.rules.member.failover;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import sfo.agent.rules.definition.ProtectionRules;
+import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.group.GroupState;
+import sfo.agent.rules.group.LeaseRules;
+import sfo.agent.rules.member.core.Assessment;
+import sfo.agent.rules.member.core.CurrentOperation;
+import sfo.agent.rules.member.core.DecisionContext;
+import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.agent.rules.member.liveness.PeerState;
+import sfo.agent.rules.member.replication.LocalReplicas;
+import sfo.agent.rules.member.serving.ResumeMachine;
+import sfo.agent.rules.readiness.MaintenanceRules;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Requests.Operator;
+import sfo.protocol.events.GroupEvent;
+import sfo.protocol.events.SagaEvent;
+import sfo.protocol.model.AutoFailover;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.Timings;
+import sfo.protocol.model.Volume;
+
+/**
+ * Decides when a failover starts without an operator (ADR 0009). It is the request of {@code sfo failover} with no
+ * options, so it needs the same proof, lease, fencing and votes.
+ */
+public final class AutomaticFailover {
+    /** The operator in the history. No Unix user has this name. */
+    public static final String OPERATOR = "automatic failover";
+
+    /** Longer than the heartbeat interval. */
+    private static final Duration SILENCE = Duration.ofMillis(1_500);
+
+    /** Each member that could take over waits this much longer than the one before it. */
+    private static final Duration STAGGER = Duration.ofSeconds(4);
+
+    /** A second automatic failover within this time is the last. */
+    private static final Duration REPEAT_WINDOW = Duration.ofHours(1);
+
+    /** Refusals that mean that the active appliance may be running. They are not failed attempts. */
+    private static final Set<ReasonCode> DOUBTS = Set.of(
+            ReasonCode.PEER_ALIVE, ReasonCode.ADDRESS_ANSWERS, ReasonCode.DEATH_UNPROVED, ReasonCode.NO_MAJORITY);
+
+    private final DecisionContext context;
+    private final CurrentOperation operation;
+    private final LivenessMachine liveness;
+    private final LocalReplicas replicas;
+    private final ResumeMachine resume;
+
+    public AutomaticFailover(
+            DecisionContext context, LivenessMachine liveness, LocalReplicas replicas, ResumeMachine resume) {
+        this.context = context;
+        this.operation = context.operation();
+        this.liveness = liveness;
+        this.replicas = replicas;
+        this.resume = resume;
+    }
+
+    /** The request to start now, if the active appliance is proved down and a majority has not heard from it. */
+    Optional<OperatorRequest.Failover> due() {
+        String active = context.claim().appliance();
+        if (!context.exists()
+                || !isEnabled(context.definition(), active)
+                || liveness.state(active) != PeerState.DOWN
+                || !mayStart(active)) {
+            return Optional.empty();
+        }
+        int rank = successors(active).indexOf(context.self());
+        Optional<Long> lastNewsAt = liveness.lastNewsAt(active);
+        if (rank < 0 || lastNewsAt.isEmpty()) {
+            return Optional.empty();
+        }
+        long silentFrom =
+                lastNewsAt.get() + SILENCE.plus(STAGGER.multipliedBy(rank)).toNanos();
+        // A heartbeat reports the last one that its sender received, so each of these has heard nothing newer.
+        Set<String> agreeing = liveness.selfAnd(beat -> !beat.from().equals(active)
+                && context.definition().hasVoter(beat.from())
+                && liveness.canVote(beat.from())
+                && liveness.lastMessage(beat.from())
+                        .filter(last -> last.isAfter(silentFrom))
+                        .isPresent());
+        if (!GroupRules.isMajority(context.definition(), agreeing)) {
+            return Optional.empty();
+        }
+        String evidence = active + " failed its liveness probes, and " + String.join(", ", agreeing)
+                + " received no heartbeat from it for " + context.millisSince(lastNewsAt.get()) + " ms";
+        context.warn("automatic failover of group " + context.group() + ": " + evidence);
+        Requests.Failover options = new Requests.Failover(
+                context.group(), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), false, false);
+        return Optional.of(new OperatorRequest.Failover(options, new Operator(0, OPERATOR, evidence)));
+    }
+
+    private boolean isEnabled(GroupDefinition group, String active) {
+        return group.autoFailover().filter(setting -> !setting.suspended()).isPresent()
+                && !group.maintenance().contains(active)
+                && !group.maintenance().contains(context.self());
+    }
+
+    private boolean mayStart(String active) {
+        GroupDefinition group = context.definition();
+        GroupState journal = context.journal();
+        return operation.isEmpty()
+                && context.servesNothing()
+                && context.now().storable()
+                && context.otherMembers().contains(active)
+                && journal.autoStopped().isEmpty()
+                && journal.conflict().isEmpty()
+                && !journal.abstains()
+                && group.former().isEmpty()
+                && ProtectionRules.againstAutoFailover(group).isEmpty()
+                && (LeaseRules.binds(group) || context.me().fenceAgent(active).isPresent());
+    }
+
+    private List<String> successors(String active) {
+        return MaintenanceRules.destinations(context.definition(), active).stream()
+                .filter(member -> !context.definition().isSpare(member)
+                        && (member.equals(context.self())
+                                || liveness.heartbeat(member).isPresent()))
+                .toList();
+    }
+
+    boolean isRunning() {
+        return operation
+                .request(OperatorRequest.Failover.class)
+                .filter(request -> request.by().user().equals(OPERATOR))
+                .isPresent();
+    }
+
+    /** Whether maintenance began, or automatic failover was turned off, since this attempt started. */
+    boolean isCalledOff(Assessment assessment) {
+        return isRunning() && !isEnabled(assessment.group(), assessment.from());
+    }
+
+    /**
+     * An appliance that is cut off from all voters may still serve clients, until it is fenced or its lease expires. The
+     * replica has every acknowledged write only if that happened during the primary's write hold (I4).
+     */
+    Optional<Reason> tooLate(Assessment assessment) {
+        if (!isRunning()) {
+            return Optional.empty();
+        }
+        Duration hold = Timings.WRITE_HOLD;
+        String from = assessment.from();
+        Instant stoppedAt = assessment.isFenced()
+                ? operation.get().waitingSinceWall()
+                : context.now().wall();
+        long stopped = assessment.isFenced()
+                ? operation.get().waitingSince()
+                : context.now().nanos();
+        // The age of a response that an earlier agent received is unknown.
+        Duration silent = liveness.lastResponse(from)
+                .filter(response -> response.isAfter(resume.memory().idleSince()))
+                .map(response -> response.age(stopped))
+                .orElse(hold);
+        boolean trustworthy = replicas.areLossTimesTrustworthy(context.now().wall());
+        for (Volume volume : assessment.group().mirroredVolumes()) {
+            Duration unmirrored = replicas.states().stream()
+                    .filter(state -> state.volume().equals(volume.name()) && state.sync() != Sync.REPLICATING)
+                    .flatMap(state -> state.since().stream())
+                    .map(since -> Duration.between(since, stoppedAt))
+                    .findFirst()
+                    .orElse(silent.plus(Timings.REPLICA_TIMEOUT));
+            if (!trustworthy || unmirrored.compareTo(hold) >= 0 || silent.compareTo(hold) >= 0) {
+                return Optional.of(ReasonCode.MIRROR_BEHIND.lossy(
+                        from + " is not known to have stopped within " + hold.toSeconds()
+                                + " s after replication of volume " + volume.name() + " did",
+                        "if you have verified that " + from + " was down all that time, run: sfo failover "
+                                + context.group()));
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Stored with the claim, so that an attempt which a crash interrupts is not repeated. */
+    void onClaiming() {
+        if (isRunning()) {
+            stop("an automatic failover did not complete");
+        }
+    }
+
+    /** A failed attempt stops automatic failover. One that only doubted the failure, and fenced nothing, does not. */
+    public void onFinishing(Answer answer) {
+        if (!isRunning() || answer.exit() == ExitCode.DONE) {
+            return;
+        }
+        String why = answer.text()
+                + answer.reasons().stream()
+                        .map(reason -> " " + reason.code() + ": " + reason.text() + ".")
+                        .collect(Collectors.joining());
+        boolean doubt = answer.reasons().isEmpty() || DOUBTS.stream().anyMatch(code -> code.isIn(answer.reasons()));
+        boolean withdrawn = answer.exit() == ExitCode.BUSY
+                || (answer.exit() == ExitCode.REFUSED && doubt && !operation.isIn(FailoverState.Reassessing.class));
+        context.warn("automatic failover of group " + context.group() + (withdrawn ? " was withdrawn: " : " failed: ")
+                + why);
+        if (!withdrawn) {
+            stop(why);
+        }
+    }
+
+    /** After any failover to this appliance has succeeded. */
+    public void onTookOver(SagaEvent.Opened failover) {
+        Optional<AutoFailover> setting = context.definition().autoFailover();
+        if (!failover.user().equals(OPERATOR) || setting.isEmpty() || !context.isActive()) {
+            return;
+        }
+        Instant now = context.now().wall();
+        boolean repeated = setting.get()
+                .last()
+                .filter(last -> last.plus(REPEAT_WINDOW).isAfter(now))
+                .isPresent();
+        stop("");
+        context.define(context.definition()
+                .withAutoFailover(Optional.of(new AutoFailover(setting.get().since(), Optional.of(now), repeated))));
+    }
+
+    /** @param why empty to clear an earlier stop */
+    private void stop(String why) {
+        context.definition()
+                .autoFailover()
+                .ifPresent(setting ->
+                        context.store((n, at) -> new GroupEvent.AutoFailoverStopped(n, why, setting.since(), at)));
+    }
+
+    /** Why this appliance starts no automatic failover; empty while an attempt is running, or if it does start them. */
+    public static String stopReason(GroupState journal) {
+        return journal.openOperation().isPresent() ? "" : journal.autoStopped();
+    }
+}

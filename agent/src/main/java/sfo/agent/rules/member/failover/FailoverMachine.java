@@ -1,0 +1,417 @@
+package sfo.agent.rules.member.failover;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
+import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.member.core.Answers;
+import sfo.agent.rules.member.core.Assessment;
+import sfo.agent.rules.member.core.CurrentOperation;
+import sfo.agent.rules.member.core.DecisionContext;
+import sfo.agent.rules.member.core.Dispatch;
+import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.election.Ballot;
+import sfo.agent.rules.member.election.Claims;
+import sfo.agent.rules.member.election.ElectionMachine;
+import sfo.agent.rules.member.lease.LeaseMachine;
+import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.agent.rules.member.serving.Sagas;
+import sfo.agent.rules.readiness.FenceRules;
+import sfo.agent.rules.readiness.SpareRules;
+import sfo.agent.rules.readiness.UndoRules;
+import sfo.agent.rules.saga.Planner;
+import sfo.agent.rules.saga.SagaRequest;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Requests.Operator;
+import sfo.protocol.control.Views.EvidenceView;
+import sfo.protocol.events.GroupEvent;
+import sfo.protocol.events.SagaEvent;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.peer.GroupMessage;
+import sfo.protocol.plan.Plan;
+
+/** A failover on the surviving appliance, from the request to the start of its saga. */
+public final class FailoverMachine {
+    /** The probes have been sent by then. Work that starts earlier would delay them. */
+    private static final Duration PREPARE_DELAY = Duration.ofMillis(100);
+
+    /** An automatic failover polls for the lease and the votes, because the one-second tick would delay it. */
+    private static final long POLL_MILLIS = 100;
+
+    private static final BiConsumer<FailoverMachine, FailoverState> POLL = new Dispatch<FailoverState, FailoverMachine>(
+                    FailoverState.class)
+            .ignore(FailoverState.Assessing.class)
+            .ignore(FailoverState.Fencing.class)
+            .ignore(FailoverState.Reassessing.class)
+            .on(FailoverState.AwaitingLease.class, (machine, state) -> machine.awaitLease(state.takeover()))
+            .on(FailoverState.Voting.class, FailoverMachine::countVotes)
+            .complete();
+
+    private final DecisionContext context;
+    private final CurrentOperation operation;
+    private final LivenessMachine liveness;
+    private final LeaseMachine lease;
+    private final Claims claims;
+    private final ElectionMachine election;
+    private final Sagas sagas;
+    private final Preflight preflight;
+    private final AutomaticFailover automatic;
+
+    public FailoverMachine(
+            DecisionContext context,
+            LivenessMachine liveness,
+            LeaseMachine lease,
+            Claims claims,
+            ElectionMachine election,
+            Sagas sagas,
+            Preflight preflight,
+            AutomaticFailover automatic) {
+        this.context = context;
+        this.operation = context.operation();
+        this.liveness = liveness;
+        this.lease = lease;
+        this.claims = claims;
+        this.election = election;
+        this.sagas = sagas;
+        this.preflight = preflight;
+        this.automatic = automatic;
+    }
+
+    public void poll() {
+        operation.stage(FailoverState.class).ifPresent(state -> POLL.accept(this, state));
+    }
+
+    public void schedulePoll() {
+        if (automatic.isRunning() && operation.get().saga().isEmpty()) {
+            context.emit(new MemberEffect.WakeIn(POLL_MILLIS));
+        }
+    }
+
+    // Idle
+
+    public void showPlan(String requestId) {
+        if (context.isActive()) {
+            context.reply(
+                    requestId,
+                    Answer.refused(
+                            "cannot plan a failover of " + context.group() + " here: " + context.self()
+                                    + " is the active appliance. Run the command on "
+                                    + String.join(" or ", context.otherMembers()) + ".",
+                            List.of()));
+            return;
+        }
+        String from = preflight.failed();
+        Plan plan = sagas.plan(context.definition(), from, claims.next(), List.of());
+        context.reply(requestId, Answers.plan(plan, context.me().fenceAgent(from)));
+    }
+
+    public void beginIfDue() {
+        automatic.due().ifPresent(request -> {
+            operation.start(context.newId(), request);
+            begin();
+            schedulePoll();
+        });
+    }
+
+    public void begin() {
+        String from = options().from().orElseGet(preflight::failed);
+        preflight.refusal(options(), from).ifPresentOrElse(operation::finish, () -> {
+            operation.showRunning("prove", "Verify that " + from + " is down and run pre-flight checks", "");
+            operation.enter(new FailoverState.Assessing());
+            assess(from, List.of());
+        });
+    }
+
+    // Assessing and Reassessing
+
+    private void assess(String from, List<EvidenceView> evidence) {
+        preflight.assess(operation.get().requestId(), operation.get().request(), from, evidence);
+        // What the saga inspects ahead of time would be out of date after fencing.
+        if (!options().dryRun() && !mustFence(from)) {
+            Claim next = claims.next();
+            sagas.prepare(sagas.planFailover(context.definition(), from, next, options()), next, PREPARE_DELAY);
+        }
+    }
+
+    public void onAssessed(Input.Assessed result) {
+        if (operation.awaits(result.requestId(), FailoverState.Assessing.class)
+                || operation.awaits(result.requestId(), FailoverState.Reassessing.class)) {
+            result.assessment()
+                    .ifPresentOrElse(this::onAssessed, () -> operation.finish(preflight.notAssessed(result)));
+        }
+    }
+
+    private void onAssessed(Assessment assessment) {
+        Requests.Failover options = options();
+        String from = assessment.from();
+        List<Reason> reasons = objections(assessment);
+        preflight.recordProof(assessment, operation.get().waitingSinceWall());
+        if (preflight.isClaimedByAnother(from)) {
+            yieldTo(context.claim()); // Nothing was proved about the new owner.
+            return;
+        }
+        List<Reason> refusing = UndoRules.refusing(reasons, options.override(), options.acceptLoss());
+        Claim next = claims.next(assessment.group().generation());
+        Claim claim = assessment.isFenced() || SpareRules.hasSpare(assessment.group())
+                ? GroupRules.aboveATakeBack(next)
+                : next;
+        Plan plan = sagas.planFailover(assessment.group(), from, claim, options);
+        if (!refusing.isEmpty()) {
+            operation.showEnded(
+                    "prove",
+                    "Run pre-flight checks",
+                    false,
+                    operation.elapsedMillis(),
+                    refusing.get(0).code());
+            operation.finish(FailoverRefusals.checksFailed(assessment, reasons, refusing));
+        } else if (options.plan().filter(hash -> !hash.equals(plan.hash())).isPresent()) {
+            operation.finish(FailoverRefusals.planChanged(
+                    assessment, plan.hash(), options.plan().orElseThrow()));
+        } else if (automatic.isCalledOff(assessment)) {
+            operation.finish(
+                    FailoverRefusals.because(assessment, "maintenance began or automatic failover was turned off"));
+        } else {
+            showPassed(from, reasons);
+            if (options.dryRun()) {
+                operation.finish(Answers.plan(plan, context.me().fenceAgent(from)));
+            } else if (mustFence(from)) {
+                fence(assessment);
+            } else {
+                awaitLease(new FailoverState.Takeover(assessment, plan, claim));
+            }
+        }
+    }
+
+    /** The findings, without those that fencing is about to remove. */
+    private List<Reason> objections(Assessment assessment) {
+        List<Reason> found = preflight.findings(assessment, !isPoweredOff());
+        if (mustFence(assessment.from())) {
+            return FenceRules.against(found, options().fence(), context.group());
+        }
+        return isPoweredOff() ? FenceRules.afterwards(found, fenceAgent(assessment.from())) : found;
+    }
+
+    private void showPassed(String from, List<Reason> reasons) {
+        String overridden = reasons.stream()
+                .filter(reason -> reason.weight() != Weight.WARNS)
+                .map(Reason::code)
+                .distinct()
+                .collect(Collectors.joining(", "));
+        String title = overridden.isEmpty()
+                ? (mustFence(from) ? "Backup" : from + " is down; backup") + " and replicas are valid"
+                : "Overridden by the operator: " + overridden;
+        operation.showEnded("prove", title, true, operation.elapsedMillis(), "");
+    }
+
+    // Fencing
+
+    private boolean mustFence(String from) {
+        return context.me().fenceAgent(from).isPresent() && !operation.isIn(FailoverState.Reassessing.class);
+    }
+
+    private boolean isPoweredOff() {
+        return operation
+                .stage(FailoverState.Reassessing.class)
+                .filter(FailoverState.Reassessing::off)
+                .isPresent();
+    }
+
+    private String fenceAgent(String appliance) {
+        return context.me().fenceAgent(appliance).orElseThrow();
+    }
+
+    /** No appliance is powered off for a claim that would find no majority. */
+    private void fence(Assessment assessment) {
+        String from = assessment.from();
+        Set<String> available = election.availableVoters(assessment.group(), from);
+        if (!isOverridden() && !GroupRules.suffice(assessment.group(), available)) {
+            operation.finish(FailoverRefusals.noMajority(assessment, available.size(), "are available"));
+            return;
+        }
+        operation.enterAndWait(new FailoverState.Fencing());
+        operation.showRunning("fence", "Power off " + from + " with " + fenceAgent(from), "");
+        context.warn("failover of group " + context.group() + ": powering off " + from + " with " + fenceAgent(from));
+        context.emit(new MemberEffect.Fence(operation.get().requestId(), from));
+    }
+
+    public void onFenced(Input.Fenced result) {
+        if (!operation.awaits(result.requestId(), FailoverState.Fencing.class)) {
+            return;
+        }
+        String agent = fenceAgent(result.appliance());
+        String found = result.appliance() + (result.off() ? " is powered off" : " is not confirmed to be powered off");
+        context.warn(
+                "failover of group " + context.group() + ": " + found + "; " + agent + " reported: " + result.detail());
+        operation.showEnded(
+                "fence",
+                found,
+                result.off(),
+                context.millisSince(operation.get().waitingSince()),
+                result.detail());
+        if (result.off() || isOverridden()) {
+            operation.enterAndWait(new FailoverState.Reassessing(result.off()));
+            assess(result.appliance(), List.of(FenceRules.evidence(agent, result.off(), result.detail())));
+        } else {
+            operation.finish(FailoverRefusals.fenceFailed(context.group(), agent, result));
+        }
+    }
+
+    // AwaitingLease
+
+    private void awaitLease(FailoverState.Takeover takeover) {
+        Assessment assessment = takeover.assessment();
+        Duration remaining = isPoweredOff() || isOverridden() ? Duration.ZERO : lease.remaining();
+        if (preflight.isClaimedByAnother(assessment.from())) {
+            yieldTo(context.claim()); // The new owner's lease is being renewed.
+        } else if (!remaining.isZero() && hasResponded(assessment)) {
+            operation.finish(FailoverRefusals.stillResponding(assessment));
+        } else if (!remaining.isZero()) {
+            operation.enter(new FailoverState.AwaitingLease(takeover));
+            operation.showRunning("lease", "Wait for the lease to expire", (remaining.toSeconds() + 1) + " s left");
+        } else if (isOverridden() || GroupRules.suffice(assessment.group(), Set.of(context.self()))) {
+            claim(takeover);
+        } else {
+            // The failed appliance's backup may hold a definition that no voter has received.
+            context.storeIfNewer(assessment.group());
+            operation.enter(
+                    new FailoverState.Voting(takeover, new Ballot(assessment.group(), takeover.claim(), Map.of())));
+            requestVotes();
+        }
+    }
+
+    // Voting
+
+    /** Repeated, because a voter may still be waiting for the lease or for the definition. */
+    public void requestVotes() {
+        operation.stage(FailoverState.Voting.class).ifPresent(state -> election.requestVotes(state.ballot()));
+    }
+
+    public void onVote(GroupMessage.Acknowledge answer) {
+        operation.stage(FailoverState.Voting.class).ifPresent(state -> {
+            var counted =
+                    new FailoverState.Voting(state.takeover(), state.ballot().with(answer));
+            operation.enter(counted);
+            countVotes(counted);
+        });
+    }
+
+    /** This appliance is about to vote for another candidate. */
+    public void withdrawFor(Claim higher) {
+        if (operation.isIn(FailoverState.Voting.class)) {
+            yieldTo(higher);
+        }
+    }
+
+    private void countVotes(FailoverState.Voting state) {
+        Assessment assessment = state.takeover().assessment();
+        Set<String> votes = election.votes(state.ballot());
+        Optional<Claim> higher = state.ballot().higherClaim();
+        if (GroupRules.suffice(assessment.group(), votes)) {
+            claim(state.takeover());
+        } else if (higher.isPresent()) {
+            yieldTo(higher.get());
+        } else if (hasResponded(assessment)) {
+            operation.finish(FailoverRefusals.stillResponding(assessment));
+        } else if (operation.hasWaited(CurrentOperation.PEER_TIMEOUT.plus(lease.voteDelay()))) {
+            operation.finish(FailoverRefusals.noMajority(assessment, votes.size(), "acknowledged the claim"));
+        }
+    }
+
+    // Running
+
+    /** Checks what may have changed since the assessment, and then stores the claim and opens the saga. */
+    private void claim(FailoverState.Takeover takeover) {
+        Assessment assessment = takeover.assessment();
+        boolean responded = !isOverridden() && hasResponded(assessment);
+        Optional<String> saga = context.journal().openOperation();
+        if (saga.isPresent()
+                || !takeover.claim().outranks(context.claim())
+                || preflight.isClaimedByAnother(assessment.from())) {
+            operation.finish(
+                    responded
+                            ? FailoverRefusals.stillResponding(assessment)
+                            : saga.map(id -> Answers.busy(context.group(), id))
+                                    .orElseGet(() -> FailoverRefusals.outbid(context.me(), context.claim())));
+        } else if (responded) {
+            abandon(takeover, assessment.from() + " responded", FailoverRefusals.stillResponding(assessment));
+        } else if (context.journal().version() > assessment.group().version()) {
+            // The plan, the voters and the lease are those of the assessed definition.
+            abandon(takeover, "the group's definition changed", FailoverRefusals.definitionChanged(assessment));
+        } else {
+            automatic
+                    .tooLate(assessment)
+                    .ifPresentOrElse(
+                            reason -> abandon(
+                                    takeover,
+                                    "the automatic failover came too late",
+                                    FailoverRefusals.because(assessment, "writes may be missing", reason)),
+                            () -> start(takeover));
+        }
+    }
+
+    /** A claim that voters have stored is rolled back. Otherwise they would confirm it, and this appliance would resume. */
+    private void abandon(FailoverState.Takeover takeover, String why, Answer answer) {
+        if (operation.isIn(FailoverState.Voting.class)) {
+            claims.rollBack(takeover.assessment().from(), takeover.claim(), "rollback: " + why);
+        }
+        operation.finish(answer);
+    }
+
+    private void start(FailoverState.Takeover takeover) {
+        Assessment assessment = takeover.assessment();
+        Optional<String> override = options().override();
+        context.storeIfNewer(assessment.group());
+        automatic.onClaiming();
+        liveness.forgetHeartbeat(assessment.from());
+        claims.store(
+                takeover.claim(),
+                "failover from " + assessment.from()
+                        + override.map(why -> ", override: " + why).orElse(""));
+        override.ifPresent(why -> context.store((n, at) -> new GroupEvent.Overridden(n, why, at)));
+        sagas.skip(options().skip());
+        Operator by = request().by();
+        operation.run(sagas.open(new SagaRequest.Open(
+                SagaEvent.Kind.FAILOVER,
+                override.isPresent() || assessment.isFenced() ? takeover.plan() : Planner.guarded(takeover.plan()),
+                takeover.claim(),
+                new Operator(
+                        by.uid(),
+                        by.user(),
+                        by.reason() + override.map(why -> " override: " + why).orElse("")),
+                assessment.dossier(),
+                OptionalLong.empty())));
+    }
+
+    private void yieldTo(Claim other) {
+        operation.finish(FailoverRefusals.outbid(context.me(), other));
+    }
+
+    /** Whether the failed appliance has been alive since its probe began. */
+    private boolean hasResponded(Assessment assessment) {
+        return liveness.lastAlive(assessment.from())
+                .filter(response -> response.isAfter(operation.get().waitingSince()))
+                .isPresent();
+    }
+
+    private boolean isOverridden() {
+        return options().override().isPresent();
+    }
+
+    private Requests.Failover options() {
+        return request().request();
+    }
+
+    private OperatorRequest.Failover request() {
+        return operation.request(OperatorRequest.Failover.class).orElseThrow();
+    }
+}

@@ -1,0 +1,33 @@
+package sfo.agent.rules.member.failover;
+
+import sfo.agent.rules.member.core.Assessment;
+import sfo.agent.rules.member.core.Stage;
+import sfo.agent.rules.member.election.Ballot;
+import sfo.agent.rules.member.election.Candidacy;
+import sfo.protocol.model.Claim;
+import sfo.protocol.plan.Plan;
+
+/** The states of a failover before its saga runs. Nothing on this appliance changes in any of them. */
+public sealed interface FailoverState extends Stage {
+    /** The failed appliance is probed, and the pre-flight checks run. */
+    record Assessing() implements FailoverState {}
+
+    /** Every other check has passed, and the fence device is powering the failed appliance off. */
+    record Fencing() implements FailoverState {}
+
+    /**
+     * The checks run again. If the appliance still responds, the device has powered off a different machine.
+     *
+     * @param off whether the device confirmed the power-off; if not, the operator has overridden that
+     */
+    record Reassessing(boolean off) implements FailoverState {}
+
+    /** The failed appliance's lease has not expired yet. */
+    record AwaitingLease(Takeover takeover) implements FailoverState {}
+
+    /** A majority of the voters must grant the claim. */
+    record Voting(Takeover takeover, Ballot ballot) implements FailoverState, Candidacy {}
+
+    /** What the pre-flight checks have approved. */
+    record Takeover(Assessment assessment, Plan plan, Claim claim) {}
+}

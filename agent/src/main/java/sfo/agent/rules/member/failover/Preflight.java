@@ -1,0 +1,214 @@
+package sfo.agent.rules.member.failover;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import sfo.agent.rules.group.GroupRules.Standing;
+import sfo.agent.rules.member.core.Assessment;
+import sfo.agent.rules.member.core.DecisionContext;
+import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.handover.HandoverGiver;
+import sfo.agent.rules.member.lease.LeaseMachine;
+import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.agent.rules.member.liveness.PeerState;
+import sfo.agent.rules.member.replication.LocalReplicas;
+import sfo.agent.rules.member.serving.ServiceMonitor;
+import sfo.agent.rules.readiness.CheckVerdict;
+import sfo.agent.rules.readiness.PeerResponse;
+import sfo.agent.rules.readiness.ReplicaRules;
+import sfo.agent.rules.readiness.SpareRules;
+import sfo.agent.rules.readiness.UndoRules;
+import sfo.agent.rules.readiness.Verdict;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Views.EvidenceView;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.ReasonCode;
+
+/** The checks before a failover, which {@code sfo check} and {@code sfo plan} share. */
+public final class Preflight {
+    private final DecisionContext context;
+    private final LivenessMachine liveness;
+    private final LocalReplicas replicas;
+    private final LeaseMachine lease;
+    private final ServiceMonitor monitor;
+    private final HandoverGiver giver;
+
+    public Preflight(
+            DecisionContext context,
+            LivenessMachine liveness,
+            LocalReplicas replicas,
+            LeaseMachine lease,
+            ServiceMonitor monitor,
+            HandoverGiver giver) {
+        this.context = context;
+        this.liveness = liveness;
+        this.replicas = replicas;
+        this.lease = lease;
+        this.monitor = monitor;
+        this.giver = giver;
+    }
+
+    /** The appliance that a failover is from, unless the operator names one. */
+    String failed() {
+        return context.ownsClaim()
+                ? context.otherMembers().get(0)
+                : context.claim().appliance();
+    }
+
+    /** Whether the known claim belongs to an appliance other than {@code from}. */
+    boolean isClaimedByAnother(String from) {
+        return !context.claim().isNone() && !context.claim().appliance().equals(from);
+    }
+
+    /** The refusals that need no probe. */
+    Optional<Answer> refusal(Requests.Failover request, String from) {
+        Claim claim = context.claim();
+        String group = context.group();
+        String self = context.self();
+        if (context.standing() == Standing.HOLDS || context.standing() == Standing.SUPERSEDED) {
+            return refused(
+                    "cannot fail over " + group + ": " + self + " is already the active appliance",
+                    ReasonCode.ALREADY_HOLDS.blocks(self + " holds claim " + claim.tag(), "run: sfo status"));
+        }
+        if (context.ownsClaim()) {
+            // An appliance that took over from this one may be silent now (I7).
+            return refused(
+                    "cannot fail over " + group + ": " + self + " already holds the claim but is not serving the group",
+                    ReasonCode.HELD_HERE.blocks(
+                            "the latest claim known to " + self + " is its own (" + claim.tag()
+                                    + "); it resumes serving when another member confirms the claim",
+                            "to resume without that confirmation, run: sfo resume " + group));
+        }
+        if (!context.otherMembers().contains(from)) {
+            return Optional.of(Answer.of(
+                    ExitCode.USAGE,
+                    "\"" + from + "\" is not another member of group " + group + ": expected one of "
+                            + String.join(", ", context.otherMembers())));
+        }
+        if (isClaimedByAnother(from)) {
+            return refused(
+                    "cannot fail over " + group + " from " + from + ", which is not the active appliance",
+                    ReasonCode.WRONG_HOLDER.blocks(
+                            "the active appliance is " + claim.appliance() + " (claim " + claim.tag() + ")",
+                            "run: sfo failover " + group + " --from " + claim.appliance()));
+        }
+        Optional<Reason> spare = spare(context.definition(), from).filter(reason -> reason.weight() == Weight.BLOCKS);
+        if (spare.isPresent()) {
+            return refused("cannot fail over " + group + " to " + self + ", which is a spare", spare.get());
+        }
+        if (request.fence() && context.me().fenceAgent(from).isEmpty()) {
+            return refused(
+                    "cannot fence " + from,
+                    ReasonCode.NO_FENCE.blocks(
+                            "this appliance's settings have no fence device for " + from,
+                            "add fence { agent = … } to its entry in peers, or power it off manually"));
+        }
+        return Optional.empty();
+    }
+
+    private static Optional<Answer> refused(String text, Reason reason) {
+        return Optional.of(Answer.refused(text + ". No changes were made.", List.of(reason)));
+    }
+
+    /** Starts the checks that need the host and the network. */
+    void assess(String requestId, OperatorRequest request, String from, List<EvidenceView> evidence) {
+        context.emit(new MemberEffect.Assess(
+                requestId,
+                request,
+                context.definition(),
+                from,
+                liveness.servedMirrors(from),
+                liveness.provedDownAt(from),
+                giver.hasJustHandedTo(from),
+                request instanceof OperatorRequest.Failover,
+                evidence));
+    }
+
+    /** Stores the proof now: after a rollback, a new one would come too late to vouch for the replicas (ADR 0006). */
+    void recordProof(Assessment assessment, Instant probedAt) {
+        assessment
+                .dossier()
+                .ifPresent(report -> liveness.onProbed(
+                        new Input.Probed(assessment.from(), Verdict.DEAD.isOf(report), probedAt),
+                        replicas.areLossTimesTrustworthy(probedAt)));
+    }
+
+    /**
+     * The assessment's findings, with those that depend on the heartbeats.
+     *
+     * @param needsLease false if the failed appliance is powered off first
+     */
+    List<Reason> findings(Assessment assessment, boolean needsLease) {
+        String from = assessment.from();
+        List<Reason> found = new ArrayList<>(assessment.reasons());
+        boolean missedHeartbeat =
+                !liveness.lastNewsAt(from).equals(liveness.lastResponse(from).map(PeerResponse::nanos));
+        if (missedHeartbeat && !ReasonCode.MIRROR_BEHIND.isIn(found)) {
+            ReplicaRules.superseded(assessment.group(), context.claim(), replicas.states())
+                    .ifPresent(found::add);
+        }
+        if (!replicas.areLossTimesTrustworthy(context.now().wall())
+                && liveness.state(from) != PeerState.DOWN
+                && !ReasonCode.MIRROR_BEHIND.isIn(found)) {
+            found.add(ReplicaRules.lossTimeUnknown(context.group(), from));
+        }
+        List<Reason> all = new ArrayList<>(SpareRules.with(spare(assessment.group(), from), found));
+        if (needsLease) {
+            lease.unreliable().ifPresent(all::add);
+        }
+        return all;
+    }
+
+    private Optional<Reason> spare(GroupDefinition group, String from) {
+        return context.ownsClaim()
+                ? Optional.empty()
+                : SpareRules.against(
+                        group,
+                        context.self(),
+                        from,
+                        replicas.states(),
+                        liveness.memory().heartbeats());
+    }
+
+    /** Checks that did not run prove nothing. */
+    Answer notAssessed(Input.Assessed result) {
+        return Answer.refused(
+                "pre-flight checks could not run. No changes were made on this appliance.",
+                List.of(ReasonCode.LOOK_FAILED.blocks(
+                        result.error(),
+                        "to try again, run: sfo " + result.request().word() + " " + context.group())));
+    }
+
+    public void check(String requestId) {
+        assess(requestId, new OperatorRequest.Check(), failed(), List.of());
+    }
+
+    public void onChecked(Input.Assessed result) {
+        context.reply(result.requestId(), result.assessment().map(this::verdict).orElseGet(() -> notAssessed(result)));
+    }
+
+    /** The active appliance reports what it knows of the others, and what would prevent a failover back to itself. */
+    private Answer verdict(Assessment assessment) {
+        if (!context.isActive()) {
+            List<Reason> reasons = findings(
+                    assessment, context.me().fenceAgent(assessment.from()).isEmpty());
+            return CheckVerdict.of(context.group(), context.self(), false, reasons, assessment.dossier());
+        }
+        List<Reason> reasons = new ArrayList<>(UndoRules.holderReadiness(
+                context.definition(),
+                context.self(),
+                replicas.states(),
+                List.copyOf(liveness.memory().heartbeats().keySet()),
+                monitor.faults()));
+        assessment.reasons().stream().filter(ReasonCode.STARTED_AT_BOOT::isOf).forEach(reasons::add);
+        return CheckVerdict.of(context.group(), context.self(), true, reasons, Optional.empty());
+    }
+}

@@ -1,0 +1,57 @@
+package sfo.agent.rules.member.handover;
+
+import java.util.Optional;
+import java.util.Set;
+import sfo.agent.rules.member.election.Voters;
+import sfo.protocol.model.Claim;
+
+/** The states of the giver after it has released the resources. Times are by the monotonic clock. */
+public sealed interface GiverState {
+    record Idle() implements GiverState {}
+
+    /** The giver opens its targets, sends the offer and waits for the receiver's request. */
+    record Offering(Offer offer, long deadline) implements GiverState {}
+
+    /** The saga is storing the permit, which is sent only afterwards (I3). */
+    record StoringPermit(Offer offer, long deadline) implements GiverState {}
+
+    /** The receiver may be starting the group. */
+    record Permitted(Offer offer, long deadline) implements GiverState {}
+
+    /**
+     * The permit and any lease have run out, and the outcome is unknown. The receiver is probed at each deadline.
+     *
+     * @param votes the voters that agree to revoke the permit
+     * @param mayLackWrites whether the receiver may have run after its mirror to this appliance ended
+     * @param undecided whether the operator was told that the outcome cannot be determined
+     */
+    record Expired(Offer offer, long deadline, Set<String> votes, boolean mayLackWrites, boolean undecided)
+            implements GiverState {
+        Expired withDeadline(long next) {
+            return new Expired(offer, next, votes, mayLackWrites, undecided);
+        }
+
+        Expired withVote(String voter) {
+            return new Expired(offer, deadline, Voters.with(votes, voter), mayLackWrites, undecided);
+        }
+
+        Expired asUndecided(boolean mirrorLost) {
+            return new Expired(offer, deadline, votes, mayLackWrites || mirrorLost, true);
+        }
+    }
+
+    /** The permit was not used. Its receiver is not confirmed until the higher claim is stored. */
+    record Revoked(Claim permit) implements GiverState {}
+
+    /** The offer whose outcome is still open. */
+    default Optional<Offer> open() {
+        return Optional.ofNullable(
+                this instanceof Offering s
+                        ? s.offer()
+                        : this instanceof StoringPermit s
+                                ? s.offer()
+                                : this instanceof Permitted s
+                                        ? s.offer()
+                                        : this instanceof Expired s ? s.offer() : null);
+    }
+}

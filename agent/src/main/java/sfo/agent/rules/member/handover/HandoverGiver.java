@@ -1,0 +1,419 @@
+package sfo.agent.rules.member.handover;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.group.LeaseRules;
+import sfo.agent.rules.member.core.CurrentOperation;
+import sfo.agent.rules.member.core.DecisionContext;
+import sfo.agent.rules.member.core.Dispatch;
+import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.election.Claims;
+import sfo.agent.rules.member.election.ElectionMachine;
+import sfo.agent.rules.member.lease.LeaseMachine;
+import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.agent.rules.member.replication.LocalReplicas;
+import sfo.agent.rules.readiness.SpareRules;
+import sfo.agent.rules.saga.SagaInput;
+import sfo.agent.rules.saga.SagaState;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Requests.Operator;
+import sfo.protocol.events.SagaEvent;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Timings;
+import sfo.protocol.peer.GroupMessage;
+import sfo.protocol.peer.GroupMessage.Beat;
+
+/** The giver's side of the permit protocol. */
+public final class HandoverGiver {
+    private static final Duration ANSWER_TIMEOUT = CurrentOperation.PEER_TIMEOUT;
+    private static final Duration OPEN_TARGETS_TIMEOUT = Duration.ofSeconds(20);
+
+    /** The receiver's first config backup arrives well within this time. */
+    private static final Duration FIRST_BACKUP = Duration.ofSeconds(20);
+
+    private static final BiConsumer<HandoverGiver, GiverState> TICK = new Dispatch<GiverState, HandoverGiver>(
+                    GiverState.class)
+            .ignore(GiverState.Idle.class)
+            .on(GiverState.Offering.class, (giver, state) -> giver.tickUnpermitted(state.offer(), state.deadline()))
+            .on(
+                    GiverState.StoringPermit.class,
+                    (giver, state) -> giver.tickUnpermitted(state.offer(), state.deadline()))
+            .on(GiverState.Permitted.class, HandoverGiver::tickPermitted)
+            .on(GiverState.Expired.class, HandoverGiver::tickExpired)
+            .ignore(GiverState.Revoked.class)
+            .complete();
+
+    private final DecisionContext context;
+    private final LivenessMachine liveness;
+    private final LocalReplicas replicas;
+    private final LeaseMachine lease;
+    private final Claims claims;
+    private final ElectionMachine election;
+    private GiverState state;
+    private long resendAt;
+    private long backupDueAt;
+
+    public HandoverGiver(
+            DecisionContext context,
+            GiverMemory memory,
+            LivenessMachine liveness,
+            LocalReplicas replicas,
+            LeaseMachine lease,
+            Claims claims,
+            ElectionMachine election) {
+        this.context = context;
+        this.state = memory.state();
+        this.resendAt = memory.resendAt();
+        this.backupDueAt = memory.backupDueAt();
+        this.liveness = liveness;
+        this.replicas = replicas;
+        this.lease = lease;
+        this.claims = claims;
+        this.election = election;
+    }
+
+    public GiverMemory memory() {
+        return new GiverMemory(state, resendAt, backupDueAt);
+    }
+
+    public Claim permit() {
+        return memory().permit();
+    }
+
+    /** Whether {@code appliance} received the group from here too recently to have sent a config backup. */
+    public boolean hasJustHandedTo(String appliance) {
+        return !context.isPast(backupDueAt) && context.claim().appliance().equals(appliance);
+    }
+
+    public void onTick() {
+        TICK.accept(this, state);
+    }
+
+    // Idle
+
+    /** The saga has released every resource, or was restarted after that. */
+    public void onReleased(Input.SagaWantsHandOver released) {
+        if (state.open().isPresent()) {
+            return;
+        }
+        SagaEvent.UndoRequested request = released.state().undo().orElseThrow();
+        Optional<Operator> movedBy =
+                Optional.of(new Operator(0, request.user(), request.reason())).filter(by -> request.move());
+        if (request.move()) {
+            context.operation()
+                    .showEnded(
+                            "release",
+                            context.self() + " has released the group; handing over to " + request.to(),
+                            true,
+                            0,
+                            "");
+        }
+        Optional<SagaEvent.Permitted> stored = released.state().permitted();
+        if (stored.isPresent()) {
+            // The permit is not extended, because a voter may have agreed to revoke it before the restart. It is also
+            // unknown how long the receiver ran in the meantime.
+            state = new GiverState.Expired(
+                    new Offer(
+                            released.saga(), stored.get().claim(), stored.get().targets(), "", movedBy),
+                    expiry(Duration.ofMillis(stored.get().validMillis())),
+                    Set.of(),
+                    context.definition().volumes().stream()
+                            .anyMatch(volume -> volume.kind().hasReplica()),
+                    false);
+            return;
+        }
+        // The claim is the same after a restart, because a mirror may have recorded it.
+        Claim claim = new Claim(
+                context.claim().generation() + 1, request.to(), GroupRules.offerId(released.saga(), request.to()));
+        state = new GiverState.Offering(
+                new Offer(released.saga(), claim, List.of(), "", movedBy),
+                context.deadline(OPEN_TARGETS_TIMEOUT.plus(ANSWER_TIMEOUT)));
+        if (context.ownsClaim()) {
+            context.emit(
+                    new MemberEffect.OpenTargets(claim, context.definition().volumes()));
+        } else {
+            // Another appliance took over while this one was down. The offer would outrank its claim, with old data.
+            abort(context.claimedBy());
+        }
+    }
+
+    // Offering and StoringPermit
+
+    public void onTargetsOpened(Input.TargetsOpened opened) {
+        if (!(state instanceof GiverState.Offering offering) || !isOpen(opened.offer())) {
+            return;
+        }
+        if (opened.error().isEmpty()) {
+            state = new GiverState.Offering(
+                    offering.offer().withTargets(opened.targets()), context.deadline(ANSWER_TIMEOUT));
+            context.send(
+                    offering.offer().receiver(),
+                    new GroupMessage.OfferPermit(context.self(), context.group(), opened.offer()));
+        } else {
+            abort(context.self() + " cannot receive mirrored writes: " + opened.error());
+        }
+    }
+
+    public void onPermitRequested(GroupMessage.AskPermit request) {
+        if (!isOpen(request.claim())) {
+            return;
+        }
+        Offer offer = state.open().orElseThrow().withNonce(request.nonce());
+        if (state instanceof GiverState.Offering
+                && offer.targets().size() == context.definition().volumes().size()) {
+            state = new GiverState.StoringPermit(offer, context.deadline(ANSWER_TIMEOUT));
+            context.tellSaga(
+                    offer.saga(), new SagaInput.StorePermit(offer.claim(), offer.targets(), Timings.PERMIT.toMillis()));
+        } else if (state instanceof GiverState.Permitted && isInUse(offer)) {
+            grant(offer);
+        }
+    }
+
+    /** A receiver that does not report the permit's claim may already have refused the permit. */
+    private boolean isInUse(Offer offer) {
+        return liveness.heartbeat(offer.receiver())
+                .filter(beat -> beat.claim().equals(offer.claim()))
+                .isPresent();
+    }
+
+    public void onPermitStored(SagaEvent.Permitted permit) {
+        if (state instanceof GiverState.StoringPermit storing && isOpen(permit.claim())) {
+            grant(storing.offer());
+        }
+    }
+
+    private void tickUnpermitted(Offer offer, long deadline) {
+        if (context.isPast(deadline)) {
+            abort(offer.receiver() + " did not request the handover permit in time");
+        }
+    }
+
+    // Permitted
+
+    private void grant(Offer offer) {
+        state = new GiverState.Permitted(offer, expiry(Timings.PERMIT));
+        send(offer);
+    }
+
+    /** When a receiver that no voter has confirmed passes no more traffic. */
+    private long expiry(Duration validity) {
+        return context.deadline(
+                validity.plus(Timings.PERMIT_WAIT.minus(Timings.PERMIT)).plus(lease.expiryWait()));
+    }
+
+    /** Repeated until the outcome is known. A copy changes nothing, and one that comes too late is refused. */
+    private void send(Offer offer) {
+        context.send(
+                offer.receiver(),
+                new GroupMessage.Permit(
+                        context.self(),
+                        context.group(),
+                        offer.claim(),
+                        offer.nonce(),
+                        context.definition(),
+                        offer.targets(),
+                        Timings.PERMIT.toMillis(),
+                        offer.movedBy()));
+        resendAt = context.deadline(ANSWER_TIMEOUT);
+    }
+
+    private void resendIfDue(Offer offer) {
+        if (context.isPast(resendAt)) {
+            send(offer);
+        }
+    }
+
+    private void tickPermitted(GiverState.Permitted permitted) {
+        Offer offer = permitted.offer();
+        resendIfDue(offer);
+        if (context.isPast(permitted.deadline())) {
+            state = new GiverState.Expired(offer, probe(offer), Set.of(), false, false);
+        }
+    }
+
+    // Expired
+
+    /** Returns when to probe again. */
+    private long probe(Offer offer) {
+        context.emit(new MemberEffect.ProbeReceiver(offer.claim(), context.definition(), offer.receiver()));
+        return context.deadline(ANSWER_TIMEOUT);
+    }
+
+    private void tickExpired(GiverState.Expired expired) {
+        Offer offer = expired.offer();
+        if (!expired.votes().isEmpty()) {
+            election.requestVotes(revocation(offer)); // A voter that has just heard the receiver agrees only later.
+        }
+        resendIfDue(offer);
+        if (context.isPast(expired.deadline())) {
+            state = expired.withDeadline(probe(offer));
+        }
+    }
+
+    public void onReceiverProbed(Input.ReceiverProbed probe) {
+        if (!(state instanceof GiverState.Expired expired) || !isOpen(probe.permit())) {
+            return;
+        }
+        boolean revocable = probe.dead() && silenceSuffices(expired);
+        if (revocable) {
+            count(expired, context.self());
+        }
+        // After the first proof, the other voters have until the next probe to agree.
+        if (state instanceof GiverState.Expired still
+                && !(revocable && expired.votes().isEmpty())) {
+            // A receiver that fails later may have acknowledged writes that this appliance lacks (I4).
+            state = still.asUndecided(!revocable && isMirrorLost());
+            String to = expired.offer().receiver();
+            context.operation()
+                    .finish(Answer.of(
+                            ExitCode.NEEDS_ATTENTION,
+                            "the handover permit for " + to + " expired, and " + context.self()
+                                    + " cannot determine whether " + to + " took over. " + context.self()
+                                    + " is not serving the group. This resolves automatically when " + to
+                                    + " responds again. If you have verified that " + to
+                                    + " is powered off, run: sfo resolve " + context.group()));
+        }
+    }
+
+    /**
+     * A silent receiver may only be cut off, and a group with a lease or a fence device must survive that. Only a lease
+     * has stopped the receiver by now, and until then it may have acknowledged writes without its mirror. With a
+     * spare, the receiver may also have ended the mirror itself, to move the replica.
+     */
+    private boolean silenceSuffices(GiverState.Expired expired) {
+        GroupDefinition group = context.definition();
+        if (LeaseRules.binds(group)) {
+            return !isMirrorLost();
+        }
+        return context.me().fenceAgent(expired.offer().receiver()).isEmpty()
+                && group.autoFailover().isEmpty()
+                && !((expired.mayLackWrites() || SpareRules.hasSpare(group)) && isMirrorLost());
+    }
+
+    private boolean isMirrorLost() {
+        return replicas.replicated().anyMatch(mirror -> mirror.sync() != Sync.REPLICATING);
+    }
+
+    public void onVote(GroupMessage.Acknowledge answer) {
+        if (state instanceof GiverState.Expired expired
+                && !expired.votes().isEmpty()
+                && answer.highest().equals(revocation(expired.offer()))) {
+            count(expired, answer.from());
+        }
+    }
+
+    /** Revoking needs the votes that any claim needs, because a third voter may be confirming the receiver (I1). */
+    private void count(GiverState.Expired expired, String voter) {
+        GiverState.Expired counted = expired.withVote(voter);
+        state = counted;
+        if (GroupRules.suffice(context.definition(), counted.votes())) {
+            abort("the handover permit expired, and " + expired.offer().receiver() + " is confirmed down");
+        } else if (voter.equals(context.self())) {
+            election.requestVotes(revocation(expired.offer()));
+        }
+    }
+
+    private Claim revocation(Offer offer) {
+        return GroupRules.takenBack(context.journal(), offer.claim(), context.self(), offer.saga());
+    }
+
+    // The outcome
+
+    public void onOpened(GroupMessage.Opened message) {
+        if (message.claim().equals(permit())) {
+            commit(message.from() + " has opened its failover interfaces");
+        }
+    }
+
+    public void onNotOpened(GroupMessage.NotOpened message) {
+        if (isOpen(message.claim())) {
+            // The sender may have served and moved the group on; then the group must not be taken back.
+            message.successor()
+                    .filter(later -> later.outranks(context.claim()))
+                    .ifPresent(later -> claims.adopt(later, "reported by " + message.from()));
+            onUnused(message.from(), message.why());
+        }
+    }
+
+    /** A receiver that lost its journal denies having served, but its volumes still show what it wrote alone (I4). */
+    public void onUnused(String receiver, String why) {
+        List<MirrorState> volumes =
+                liveness.heartbeat(receiver).map(Beat::mirrors).orElse(List.of());
+        boolean wroteAlone = volumes.stream()
+                .anyMatch(it -> it.role() == Role.IDLE
+                        && it.sync() == Sync.SOLO
+                        && it.claim().equals(permit()));
+        // An agent that has just started has not read its volumes. It answers the next copy of the permit again.
+        boolean unread = state instanceof GiverState.Expired expired && expired.mayLackWrites() && volumes.isEmpty();
+        if (!wroteAlone && !unread) {
+            abort(why);
+        }
+    }
+
+    public void commit(String why) {
+        end(true, why, new GiverState.Idle());
+    }
+
+    public void abort(String why) {
+        boolean permitted = state instanceof GiverState.Permitted || state instanceof GiverState.Expired;
+        end(false, why, permitted ? new GiverState.Revoked(permit()) : new GiverState.Idle());
+    }
+
+    private void end(boolean opened, String why, GiverState next) {
+        state.open().ifPresent(offer -> {
+            state = next;
+            context.tellSaga(offer.saga(), new SagaInput.HandedOver(opened, why));
+        });
+    }
+
+    private boolean isOpen(Claim claim) {
+        return state.open().filter(offer -> offer.claim().equals(claim)).isPresent();
+    }
+
+    /** The saga has stored the outcome. Stores the receiver's claim, or one above it that takes the group back. */
+    public void storeOutcome(SagaState saga, boolean opened) {
+        Claim offer = saga.permitted().map(SagaEvent.Permitted::claim).orElseGet(claims::next);
+        if (opened) {
+            backupDueAt = context.deadline(FIRST_BACKUP);
+            if (offer.outranks(context.claim())) {
+                claims.store(offer, "handed over");
+            }
+            return;
+        }
+        // Another appliance may have taken over, after the lease expired or while this one was down. A claim that
+        // no voter has granted must not outrank it.
+        boolean bound = lease.isBound();
+        boolean unvoted =
+                saga.permitted().isEmpty() && (bound || !saga.isOf(context.me().boot()));
+        if (context.ownsClaim() && !unvoted) {
+            claims.store(
+                    GroupRules.takenBack(
+                            context.journal(),
+                            offer,
+                            context.self(),
+                            saga.opened().orElseThrow().saga()),
+                    "taken back");
+            if (bound) {
+                lease.bind(); // A voter that waits for the lease knows only the former claim.
+            }
+        }
+    }
+
+    // Revoked
+
+    public void onSagaEnded(SagaState saga) {
+        if (state instanceof GiverState.Revoked && saga.handOver().isPresent()) {
+            state = new GiverState.Idle();
+        }
+    }
+}

@@ -1,0 +1,218 @@
+package sfo.agent.rules.member.lease;
+
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+import sfo.agent.rules.group.LeaseRules;
+import sfo.agent.rules.member.core.DecisionContext;
+import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.protocol.events.GroupEvent;
+import sfo.protocol.model.Lease;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.Timings;
+
+/**
+ * Both sides of the lease. An appliance stores that it is bound before it announces so, and no other appliance relies
+ * on the lease before it has received that announcement (I1).
+ */
+public final class LeaseMachine {
+    /** A renewal starts a process, so it must extend the lease by at least this much. */
+    private static final Duration LEAST_EXTENSION = Duration.ofMillis(400);
+
+    private final DecisionContext context;
+    private final LivenessMachine liveness;
+    private LeaseMemory memory;
+
+    public LeaseMachine(DecisionContext context, LeaseMemory memory, LivenessMachine liveness) {
+        this.context = context;
+        this.memory = memory;
+        this.liveness = liveness;
+    }
+
+    public LeaseMemory memory() {
+        return memory;
+    }
+
+    // The owner of the claim
+
+    public LeaseState state() {
+        if (!context.exists() || !hasLease() || !context.ownsClaim() || context.servesNothing()) {
+            return LeaseState.NONE;
+        }
+        if (!LeaseRules.isBound(context.journal())) {
+            return LeaseState.UNBOUND;
+        }
+        if (!context.isPast(memory.permitUntil())) {
+            return LeaseState.PERMITTED;
+        }
+        return memory.isExpired(context.now().nanos()) ? LeaseState.EXPIRED : LeaseState.BOUND;
+    }
+
+    public void renew() {
+        switch (state()) {
+            case NONE -> passUntil(context.now().nanos());
+            case UNBOUND, PERMITTED -> renew(true);
+            case BOUND, EXPIRED -> renew(false);
+        }
+    }
+
+    private void renew(boolean alone) {
+        if (context.journal().conflict().isPresent()) {
+            return;
+        }
+        OptionalLong confirmedAt = LeaseRules.confirmed(
+                context.definition(),
+                context.self(),
+                context.claim(),
+                context.me().incarnation(),
+                liveness.heartbeats());
+        if (confirmedAt.isPresent()) {
+            bind();
+            permitUntil(context.now().nanos());
+            extendFrom(confirmedAt.getAsLong());
+        } else if (alone) {
+            extendFrom(context.now().nanos());
+        }
+    }
+
+    private void extendFrom(long start) {
+        long until = start
+                + LeaseRules.lasts(LeaseRules.shortest(context.definition()).orElseThrow())
+                        .toNanos();
+        if (until - memory.passUntil() > LEAST_EXTENSION.toNanos() && !context.isPast(until)) {
+            passUntil(until);
+            context.emit(new MemberEffect.PassUntil(context.definition(), until));
+        }
+    }
+
+    /** Stores that the owner of the known claim passes traffic only while a majority confirms it. */
+    public void bind() {
+        if (context.journal().definition().filter(LeaseRules::binds).isPresent()
+                && !LeaseRules.isBound(context.journal())) {
+            context.store((n, at) -> new GroupEvent.Leased(n, context.claim(), at));
+        }
+    }
+
+    /** The receiver of a permit is bound from the start, because the giver may take an expired permit back. */
+    public void onPermit(long until) {
+        bind();
+        permitUntil(until);
+    }
+
+    /** An appliance that has announced being bound does not renew alone again. */
+    public void onPermitExtended(long until) {
+        if (!context.isPast(memory.permitUntil())) {
+            permitUntil(until);
+        }
+    }
+
+    public boolean hasLease() {
+        return context.journal().definition().flatMap(LeaseRules::shortest).isPresent();
+    }
+
+    /** Whether the voters may rely on the lease of the known claim. */
+    public boolean isBound() {
+        return hasLease() && LeaseRules.isBound(context.journal());
+    }
+
+    /** What the active appliance's heartbeats say. */
+    public boolean announcesBound() {
+        return LeaseRules.isBound(context.journal()) && context.isPast(memory.permitUntil());
+    }
+
+    private void passUntil(long until) {
+        memory = new LeaseMemory(memory.activeHeardAt(), until, memory.permitUntil());
+    }
+
+    private void permitUntil(long until) {
+        memory = new LeaseMemory(memory.activeHeardAt(), memory.passUntil(), until);
+    }
+
+    // The voters
+
+    /** Restarts the wait for this appliance's lease, which a heartbeat from here may renew. */
+    public void onActiveHeard(String appliance) {
+        changeHeard(heard -> heard.put(appliance, context.now().nanos()));
+    }
+
+    public void onBecameVoter() {
+        onActiveHeard(LeaseMemory.UNKNOWN);
+    }
+
+    /** The appliance serves nothing any more, so its lease does not matter. */
+    public void onReleased(String appliance) {
+        changeHeard(heard -> heard.remove(appliance));
+    }
+
+    private void changeHeard(Consumer<Map<String, Long>> change) {
+        Map<String, Long> heard = new HashMap<>(memory.activeHeardAt());
+        change.accept(heard);
+        memory = new LeaseMemory(Map.copyOf(heard), memory.passUntil(), memory.permitUntil());
+    }
+
+    /** The whole wait for a lease; zero without one. */
+    public Duration expiryWait() {
+        return longest().map(LeaseRules::waits).orElse(Duration.ZERO);
+    }
+
+    /** How long after a heartbeat of the active appliance a voter grants no vote. */
+    public Duration voteDelay() {
+        return longest().map(LeaseRules::waits).orElse(Timings.SILENT);
+    }
+
+    /** Whether an appliance other than the candidate was heard as active too recently for a vote. */
+    public boolean delaysVote(String candidate) {
+        return memory.activeHeardAt().entrySet().stream()
+                .filter(heard -> !heard.getKey().equals(candidate))
+                .anyMatch(heard -> !context.isPast(heard.getValue()
+                        + (heard.getKey().equals(LeaseMemory.UNKNOWN) ? expiryWait() : voteDelay()).toNanos()));
+    }
+
+    /** The time until every lease that this appliance may have renewed has expired. */
+    public Duration remaining() {
+        return memory.activeHeardAt().values().stream()
+                .map(this::remaining)
+                .max(Comparator.naturalOrder())
+                .orElse(Duration.ZERO);
+    }
+
+    private Duration remaining(long heardAt) {
+        return LeaseRules.left(longest(), heardAt, context.now().nanos());
+    }
+
+    /** Heartbeats from here renew no lease while this appliance has resources, or another one's lease may still run. */
+    public boolean mayConfirm() {
+        String active = context.claim().appliance();
+        return context.ownsClaim()
+                || longest().isEmpty()
+                || (context.servesNothing()
+                        && memory.activeHeardAt().entrySet().stream()
+                                .filter(heard ->
+                                        !List.of(LeaseMemory.UNKNOWN, active).contains(heard.getKey()))
+                                .allMatch(heard -> remaining(heard.getValue()).isZero()));
+    }
+
+    private Optional<Lease> longest() {
+        return context.journal().definition().flatMap(LeaseRules::longest);
+    }
+
+    /** Why waiting for the lease would not stop the active appliance. */
+    public Optional<Reason> unreliable() {
+        if (!LeaseRules.binds(context.definition()) || LeaseRules.isBound(context.journal())) {
+            return Optional.empty();
+        }
+        String active = context.claim().appliance();
+        return Optional.of(ReasonCode.LEASE_UNKNOWN.blocks(
+                active + " never confirmed that it enforces the lease for claim "
+                        + context.claim().tag() + ", so it may still be serving the group",
+                "if you have verified that " + active + " is powered off, run: sfo failover " + context.group()
+                        + " --override \"REASON\""));
+    }
+}

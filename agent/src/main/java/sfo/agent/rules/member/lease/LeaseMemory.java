@@ -1,0 +1,23 @@
+package sfo.agent.rules.member.lease;
+
+import java.util.Map;
+
+/**
+ * All times are by the monotonic clock.
+ *
+ * @param activeHeardAt by appliance, when it last reported owning the claim; the wait for its lease starts then
+ * @param passUntil until when the interfaces pass traffic here
+ * @param permitUntil until when a handover permit lets this appliance renew the lease alone
+ */
+public record LeaseMemory(Map<String, Long> activeHeardAt, long passUntil, long permitUntil) {
+    /** The key for an appliance that a previous run of this agent may have confirmed. */
+    static final String UNKNOWN = "";
+
+    public static LeaseMemory fresh(long nanos) {
+        return new LeaseMemory(Map.of(UNKNOWN, nanos), nanos, nanos);
+    }
+
+    public boolean isExpired(long nanos) {
+        return nanos - passUntil >= 0;
+    }
+}

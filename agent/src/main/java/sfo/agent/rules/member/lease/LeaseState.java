@@ -1,0 +1,15 @@
+package sfo.agent.rules.member.lease;
+
+/** The lease on the appliance that owns the claim. */
+public enum LeaseState {
+    /** The group has no lease, or this appliance neither serves nor starts it. */
+    NONE,
+    /** Its own new claim has never been confirmed. It renews the lease alone, so that a lone survivor can serve. */
+    UNBOUND,
+    /** It has received the group in a handover, and renews the lease alone while the permit is valid. */
+    PERMITTED,
+    /** Only a majority of the voters renews the lease. */
+    BOUND,
+    /** The lease has run out and the interfaces pass no traffic, until a majority renews it. */
+    EXPIRED
+}

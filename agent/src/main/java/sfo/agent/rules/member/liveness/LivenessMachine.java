@@ -1,0 +1,286 @@
+package sfo.agent.rules.member.liveness;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import sfo.agent.rules.member.core.DecisionContext;
+import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.core.Moment;
+import sfo.agent.rules.readiness.LivenessRules;
+import sfo.agent.rules.readiness.PeerResponse;
+import sfo.protocol.events.GroupEvent;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Timings;
+import sfo.protocol.peer.GroupMessage.Beat;
+
+/** Moves each peer between the {@link PeerState}s, and tells the other machines how recent its messages are. */
+public final class LivenessMachine {
+    /** The active appliance is probed after one missed heartbeat, so that the proof falls in the proof window. */
+    private static final long HEARTBEAT_TIMEOUT_MILLIS = 1_300;
+
+    /** A running peer that receives nothing from here may be noticed only this long after its last message. */
+    private static final Duration PROBE_PERIOD = Duration.ofSeconds(10);
+
+    /** A voter reports a peer's heartbeat for as long as it does not consider that peer silent. */
+    private static final Duration RELAY_DELAY = Timings.SILENT;
+
+    private final DecisionContext context;
+    private LivenessMemory memory;
+
+    public LivenessMachine(DecisionContext context, LivenessMemory memory) {
+        this.context = context;
+        this.memory = memory;
+    }
+
+    public LivenessMemory memory() {
+        return memory;
+    }
+
+    public PeerState state(String peer) {
+        if (provedDownAt(peer).isPresent()) {
+            return PeerState.DOWN;
+        }
+        return heartbeat(peer).isPresent() ? PeerState.RESPONDING : PeerState.SILENT;
+    }
+
+    // To RESPONDING
+
+    public void onMessage(String from) {
+        memory = memory.withResponse(
+                from, new PeerResponse(context.now().wall(), context.now().nanos()));
+        withdrawProof(from);
+    }
+
+    public void onHeartbeat(Beat beat) {
+        memory = memory.withHeartbeat(beat);
+        new TreeMap<>(beat.heard()).forEach((peer, mark) -> {
+            if (!peer.equals(context.self())) {
+                onRelayedMark(peer, mark);
+            }
+        });
+    }
+
+    /** A mark that is newer than any known here shows that the peer was alive a few seconds ago. */
+    private void onRelayedMark(String peer, String mark) {
+        String known = memory.marks().get(peer);
+        if (known == null) {
+            memory = memory.withMark(peer, mark);
+        } else if (isLater(mark, known)) {
+            Moment now = context.now();
+            memory = memory.withMark(peer, mark)
+                    .withRelayed(
+                            peer, new PeerResponse(now.wall().minus(RELAY_DELAY), now.nanos() - RELAY_DELAY.toNanos()));
+            if (isHeardElsewhere(peer)) {
+                withdrawProof(peer);
+            }
+        }
+    }
+
+    /** The marks of one run of an agent share a prefix and end with an increasing number. */
+    private static boolean isLater(String mark, String than) {
+        return !mark.startsWith(than.substring(0, than.lastIndexOf(':') + 1))
+                || mark.length() > than.length()
+                || (mark.length() == than.length() && mark.compareTo(than) > 0);
+    }
+
+    /** Stored, because otherwise the old proof would count again after a reboot. */
+    private void withdrawProof(String peer) {
+        if (context.journal().deaths().containsKey(peer)) {
+            context.store((n, at) -> new GroupEvent.LookedAt(n, peer, false, at));
+        }
+    }
+
+    // To SILENT
+
+    /** Stores the last response of each peer that has fallen silent, and returns whether it stored any. */
+    public boolean detectSilence() {
+        boolean stored = false;
+        for (Map.Entry<String, PeerResponse> entry : memory.responses().entrySet()) {
+            String peer = entry.getKey();
+            PeerResponse last = entry.getValue();
+            if (last.age(context.now().nanos()).compareTo(Timings.SILENT) > 0
+                    && !last.at().equals(context.journal().lastSigns().get(peer))) {
+                forgetHeartbeat(peer);
+                if (context.now().storable()) {
+                    context.store((n, at) -> new GroupEvent.FellSilent(n, peer, last.at()));
+                    stored = true;
+                }
+            }
+        }
+        return stored;
+    }
+
+    public void forgetHeartbeat(String peer) {
+        memory = memory.withoutHeartbeat(peer);
+    }
+
+    /** The stored responses predate this agent, whatever the wall clock says now. */
+    public void onJournalRead() {
+        long before = context.now().nanos() - Timings.SILENT.toNanos();
+        context.journal()
+                .lastSigns()
+                .forEach((peer, at) -> memory = memory.withResponse(peer, new PeerResponse(at, before)));
+    }
+
+    // To DOWN
+
+    public void expectHeartbeat(String peer) {
+        if (isWatched(peer)) {
+            context.emit(new MemberEffect.ExpectHeartbeat(peer, HEARTBEAT_TIMEOUT_MILLIS));
+        }
+    }
+
+    public void probe(String peer) {
+        if (isWatched(peer)) {
+            context.emit(new MemberEffect.Probe(context.definition(), peer));
+        }
+    }
+
+    /** A member watches only the active appliance. A witness has no replica that a proof could vouch for. */
+    private boolean isWatched(String peer) {
+        return context.exists()
+                && !context.isWitness()
+                && peer.equals(context.claim().appliance())
+                && context.otherVoters().contains(peer);
+    }
+
+    /** @param comparable whether the probe's time can be compared with the replicas' loss times */
+    public void onProbed(Input.Probed probe, boolean comparable) {
+        String peer = probe.appliance();
+        boolean proves = switch (state(peer)) {
+            case DOWN -> false; // The earliest proof is the one that vouches for the replicas.
+            case SILENT, RESPONDING ->
+                probe.dead()
+                        && comparable
+                        && context.now().storable()
+                        && !respondedAfter(peer, probe.at())
+                        && !isHeardElsewhere(peer);
+        };
+        boolean disproves = !probe.dead() && context.journal().deaths().containsKey(peer);
+        if (context.exists() && (proves || disproves)) {
+            context.store((n, at) -> new GroupEvent.LookedAt(n, peer, probe.dead(), probe.at()));
+        }
+        if (!probe.dead() || respondedAfter(peer, probe.at().minus(PROBE_PERIOD))) {
+            expectHeartbeat(peer);
+        }
+    }
+
+    // Queries
+
+    public Optional<Instant> provedDownAt(String peer) {
+        return Optional.ofNullable(context.journal().deaths().get(peer)).filter(at -> !respondedAfter(peer, at));
+    }
+
+    private boolean respondedAfter(String peer, Instant time) {
+        return lastAlive(peer).filter(response -> response.at().isAfter(time)).isPresent();
+    }
+
+    /** The peer's last message in this group. */
+    public Optional<PeerResponse> lastMessage(String peer) {
+        return Optional.ofNullable(memory.responses().get(peer));
+    }
+
+    /** The peer's last response to this appliance, on any channel. */
+    public Optional<PeerResponse> lastResponse(String peer) {
+        return PeerResponse.last(Stream.concat(
+                lastMessage(peer).stream(),
+                Stream.ofNullable(context.now().seen().get(peer))));
+    }
+
+    /** When the peer was last known to be alive, here or according to another voter. */
+    public Optional<PeerResponse> lastAlive(String peer) {
+        return PeerResponse.last(Stream.concat(lastResponse(peer).stream(), relayed(peer).stream()));
+    }
+
+    /** When news of the peer last arrived, directly or through a voter, by the monotonic clock. */
+    public Optional<Long> lastNewsAt(String peer) {
+        return Stream.concat(
+                        lastResponse(peer).map(PeerResponse::nanos).stream(),
+                        relayed(peer).map(response -> response.nanos() + RELAY_DELAY.toNanos()).stream())
+                .max((x, y) -> Long.signum(x - y));
+    }
+
+    private Optional<PeerResponse> relayed(String peer) {
+        return Optional.ofNullable(memory.relayed().get(peer));
+    }
+
+    private boolean isHeardElsewhere(String peer) {
+        return LivenessRules.isHeardElsewhere(relayed(peer), lastResponse(peer));
+    }
+
+    public Optional<Beat> heartbeat(String peer) {
+        return Optional.ofNullable(memory.heartbeats().get(peer));
+    }
+
+    public Collection<Beat> heartbeats() {
+        return memory.heartbeats().values();
+    }
+
+    /** This appliance, and the peers whose last heartbeat meets the condition. */
+    public Set<String> selfAnd(Predicate<Beat> condition) {
+        Set<String> all = new TreeSet<>(Set.of(context.self()));
+        heartbeats().stream().filter(condition).forEach(beat -> all.add(beat.from()));
+        return all;
+    }
+
+    /** Whether the peer could be asked for a vote now. */
+    public boolean canVote(String peer) {
+        return heartbeat(peer).filter(beat -> isFresh(beat) && !beat.abstains()).isPresent();
+    }
+
+    /** The mark of a heartbeat that is sent now. */
+    public String newMark() {
+        return context.me().incarnation() + context.now().nanos();
+    }
+
+    public boolean isFresh(Beat beat) {
+        return isFresh(quotedMark(beat));
+    }
+
+    /** Whether this run of the agent sent the mark within {@link Timings#FRESH}. */
+    public boolean isFresh(String mark) {
+        return sentAt(mark)
+                .filter(at -> context.now().nanos() - at < Timings.FRESH.toNanos())
+                .isPresent();
+    }
+
+    /** Whether the heartbeat's sender had received one that this appliance sent at that time or later. */
+    public boolean acknowledges(Beat beat, long nanos) {
+        return sentAt(quotedMark(beat)).filter(at -> at - nanos >= 0).isPresent();
+    }
+
+    private String quotedMark(Beat beat) {
+        return beat.heard().getOrDefault(context.self(), "");
+    }
+
+    private Optional<Long> sentAt(String mark) {
+        String prefix = context.me().incarnation();
+        return Optional.of(mark)
+                .filter(it -> it.startsWith(prefix))
+                .map(it -> Long.parseLong(it.substring(prefix.length())));
+    }
+
+    public List<MirrorState> servedMirrors(String peer) {
+        return memory.servedMirrors().getOrDefault(peer, List.of());
+    }
+
+    public List<String> connections(String appliance) {
+        return memory.connections().getOrDefault(appliance, List.of());
+    }
+
+    /** While a saga runs, the list from before it is kept. */
+    public void onConnections(List<String> connections) {
+        if (context.journal().openOperation().isEmpty()) {
+            memory = memory.withConnections(context.self(), connections);
+        }
+    }
+}

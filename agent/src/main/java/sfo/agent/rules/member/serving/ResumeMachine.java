@@ -1,0 +1,286 @@
+package sfo.agent.rules.member.serving;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.member.core.Answers;
+import sfo.agent.rules.member.core.CurrentOperation;
+import sfo.agent.rules.member.core.DecisionContext;
+import sfo.agent.rules.member.core.Dispatch;
+import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.election.Claims;
+import sfo.agent.rules.member.election.ElectionMachine;
+import sfo.agent.rules.member.lease.LeaseMachine;
+import sfo.agent.rules.member.replication.LocalReplicas;
+import sfo.agent.rules.saga.SagaInput;
+import sfo.agent.rules.saga.SagaState;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Requests.Operator;
+import sfo.protocol.events.SagaEvent;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Timings;
+
+/**
+ * Resumes a group whose claim this appliance owns: when the voters confirm the claim (I7), at an operator's request, or
+ * after a failed handover.
+ */
+public final class ResumeMachine {
+    private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(10);
+    private static final int MOST_DOUBLINGS = 6;
+
+    private static final BiConsumer<ResumeMachine, ResumeState> POLL = new Dispatch<ResumeState, ResumeMachine>(
+                    ResumeState.class)
+            .ignore(ResumeState.AskingPeers.class)
+            .on(ResumeState.AwaitingHold.class, (machine, state) -> machine.pollHold())
+            .on(ResumeState.AwaitingConfirmation.class, ResumeMachine::pollConfirmation)
+            .ignore(ResumeState.Stopping.class)
+            .complete();
+
+    private final DecisionContext context;
+    private final CurrentOperation operation;
+    private final LocalReplicas replicas;
+    private final LeaseMachine lease;
+    private final Claims claims;
+    private final ElectionMachine election;
+    private final Sagas sagas;
+    private final ServiceMonitor monitor;
+    private ResumeMemory memory;
+
+    public ResumeMachine(
+            DecisionContext context,
+            ResumeMemory memory,
+            LocalReplicas replicas,
+            LeaseMachine lease,
+            Claims claims,
+            ElectionMachine election,
+            Sagas sagas,
+            ServiceMonitor monitor) {
+        this.context = context;
+        this.operation = context.operation();
+        this.memory = memory;
+        this.replicas = replicas;
+        this.lease = lease;
+        this.claims = claims;
+        this.election = election;
+        this.sagas = sagas;
+        this.monitor = monitor;
+    }
+
+    public ResumeMemory memory() {
+        return memory;
+    }
+
+    public void poll() {
+        operation.stage(ResumeState.class).ifPresent(state -> POLL.accept(this, state));
+    }
+
+    // Idle
+
+    public void begin(OperatorRequest.Resume request) {
+        if (context.isActive()
+                && (!monitor.faults().isEmpty()
+                        || !request.skip().equals(context.journal().skipped()))) {
+            operation.enter(
+                    new ResumeState.Stopping(), sagas.reopen("resume", new SagaInput.Release("stopped for a restart")));
+        } else if (context.isActive()) {
+            operation.refuse("nothing to resume: " + context.self() + " is already serving group " + context.group());
+        } else if (!context.ownsClaim()) {
+            operation.finish(Answers.wrongAppliance(context, "resume"));
+        } else {
+            askPeers();
+        }
+    }
+
+    public void restore(OperatorRequest.Restore request) {
+        if (context.exists()) {
+            operation.refuse("cannot restore group " + context.group()
+                    + ": its definition was just received from a peer. No changes were made. For details, run: sfo status "
+                    + context.group());
+            return;
+        }
+        long generation = Math.max(
+                request.generation() + 1,
+                claims.next(request.definition().generation()).generation());
+        context.storeDefinition(request.definition().under(generation));
+        claims.store(
+                new Claim(generation, context.self(), context.newId()),
+                "restored by " + request.by().user());
+        operation.run(resume(request.by()));
+    }
+
+    /** A majority has just confirmed the claim. Resumes if this appliance is idle or awaits that confirmation. */
+    public void onConfirmed(String why) {
+        Optional<ResumeState.AwaitingConfirmation> awaiting = operation.stage(ResumeState.AwaitingConfirmation.class);
+        boolean due = awaiting.isPresent() || (operation.isEmpty() && context.isPast(memory.retryAt()));
+        if (!due
+                || context.journal().openOperation().isPresent()
+                || !context.ownsClaim()
+                || context.isActive()
+                || isHeld()) {
+            return;
+        }
+        long recorded = replicas.highestGeneration();
+        long offered =
+                Math.max(context.claim().generation(), context.definition().generation()) + 1;
+        if (recorded > context.claim().generation() && (lease.isBound() || recorded == offered)) {
+            // The volumes have recorded a handover offer. The voters must first store a claim above it.
+            election.requestVotes(new Claim(
+                    recorded + 1,
+                    context.self(),
+                    GroupRules.offerId(context.claim().tag(), context.self())));
+        } else {
+            operation.run(resumeAsAgent(
+                    awaiting.map(ResumeState.AwaitingConfirmation::failure).orElse(why)));
+        }
+    }
+
+    // AskingPeers
+
+    private void askPeers() {
+        operation.enter(new ResumeState.AskingPeers());
+        context.emit(new MemberEffect.AskClaims(operation.get().requestId(), context.otherVoters()));
+    }
+
+    public void onPeerClaims(Input.PeerClaims answers) {
+        if (!operation.awaits(answers.requestId(), ResumeState.AskingPeers.class)) {
+            return;
+        }
+        OperatorRequest.Resume request =
+                operation.request(OperatorRequest.Resume.class).orElseThrow();
+        List<Reason> reasons = new ArrayList<>(GroupRules.againstResume(context.claim(), answers.claims()));
+        GroupRules.unguarded(
+                        context.definition(),
+                        context.otherMembers(),
+                        answers.claims().keySet(),
+                        request.by().reason())
+                .ifPresent(reasons::add);
+        if (!reasons.isEmpty()) {
+            operation.finish(Answer.refused(
+                    "cannot resume " + context.group() + ": another appliance may be serving it. No changes were made.",
+                    reasons));
+        } else if (context.journal().openOperation().isPresent() || !context.ownsClaim()) {
+            operation.finish(Answers.wrongAppliance(context, "resume"));
+        } else if (isHeld()) {
+            operation.enter(new ResumeState.AwaitingHold());
+        } else {
+            String why = "resumed by " + request.by().user();
+            if (replicas.highestGeneration() > context.claim().generation()) {
+                // A volume has recorded a handover offer that the journal has lost.
+                claims.store(claims.next(replicas.highestGeneration()), why);
+            }
+            if (lease.hasLease() || context.journal().abstains()) {
+                // A new claim is unbound, so it needs no voter; and it is above any that the journal has lost.
+                claims.store(claims.next(), why);
+            }
+            sagas.skip(request.skip());
+            operation.run(resume(request.by()));
+        }
+    }
+
+    // AwaitingHold
+
+    private void pollHold() {
+        if (!isHeld()) {
+            askPeers();
+        }
+    }
+
+    /** A resume opens the volumes without their replicas, so it waits as a running primary would (ADR 0009). */
+    private boolean isHeld() {
+        return !writeHold().isZero()
+                && !context.isPast(memory.idleSince() + writeHold().toNanos());
+    }
+
+    private Duration writeHold() {
+        GroupDefinition group = context.definition();
+        return group.autoFailover().isPresent() && !group.mirroredVolumes().isEmpty()
+                ? Timings.WRITE_HOLD
+                : Duration.ZERO;
+    }
+
+    // AwaitingConfirmation
+
+    /** Serves again unless another appliance has claimed the group. The operator is answered afterwards (I2). */
+    public void onHandoverFailed(SagaState saga, String why) {
+        context.warn(saga.handOverWord() + " of " + context.group() + " failed: " + why);
+        if (!context.ownsClaim()) {
+            operation.finish(Answer.of(
+                    ExitCode.NEEDS_ATTENTION,
+                    "the " + saga.handOverWord() + " failed, and " + context.claimedBy()
+                            + "; for details, run: sfo status " + context.group()));
+            return;
+        }
+        if (!saga.isOf(context.me().boot())) {
+            return; // After a reboot, only a confirmation resumes the group (I7).
+        }
+        if (lease.isBound() || isHeld()) {
+            // A voter that knows only the former claim may have taken over by now.
+            operation.enterAndWait(new ResumeState.AwaitingConfirmation(why));
+        } else {
+            operation.run(resumeAsAgent(why));
+        }
+    }
+
+    private void pollConfirmation(ResumeState.AwaitingConfirmation state) {
+        if (operation.hasWaited(CONFIRMATION_TIMEOUT.plus(writeHold()))) {
+            operation.finish(Answer.of(
+                    ExitCode.NEEDS_ATTENTION,
+                    "the " + operation.get().request().word() + " failed: " + state.failure() + ". Because of "
+                            + (lease.isBound() ? "the lease, " : "automatic failover, ") + context.self()
+                            + " does not serve group " + context.group()
+                            + " until another member confirms its claim. To check the members, run: sfo members; if all other members are down, run: sfo resume "
+                            + context.group()));
+        }
+    }
+
+    // Stopping
+
+    /** Starts the resources again if this saga released them for a restart, and returns whether it did. */
+    public boolean restartAfter(String saga) {
+        boolean restarts = operation.isIn(ResumeState.Stopping.class)
+                && operation.get().runs(saga)
+                && context.servesNothing()
+                && context.ownsClaim();
+        if (restarts) {
+            OperatorRequest.Resume request =
+                    operation.request(OperatorRequest.Resume.class).orElseThrow();
+            monitor.clearFaults();
+            sagas.skip(request.skip());
+            operation.run(resume(request.by()));
+        }
+        return restarts;
+    }
+
+    // Running
+
+    private String resumeAsAgent(String why) {
+        return resume(new Operator(0, "agent", why));
+    }
+
+    private String resume(Operator by) {
+        return sagas.openLocal(SagaEvent.Kind.RESUME, by);
+    }
+
+    /** A failed resume is retried with exponential backoff. */
+    public void onResumeEnded(boolean done, String why) {
+        int failures = done ? 0 : Math.min(memory.failures() + 1, MOST_DOUBLINGS);
+        Duration delay = done ? Duration.ZERO : Duration.ofSeconds(5L << failures);
+        memory = new ResumeMemory(memory.idleSince(), context.deadline(delay), failures, done ? "" : why);
+    }
+
+    public void retryNow() {
+        memory = new ResumeMemory(memory.idleSince(), context.now().nanos(), memory.failures(), memory.lastFailure());
+    }
+
+    public void onStoppedServing() {
+        memory = new ResumeMemory(context.now().nanos(), memory.retryAt(), memory.failures(), memory.lastFailure());
+    }
+}

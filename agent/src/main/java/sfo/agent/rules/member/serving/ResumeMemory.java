@@ -1,0 +1,15 @@
+package sfo.agent.rules.member.serving;
+
+/**
+ * Times are by the monotonic clock.
+ *
+ * @param idleSince when the agent started or last stopped serving the group
+ * @param retryAt the earliest time of an automatic resume
+ * @param failures the number of consecutive failed resumes
+ * @param lastFailure why the last resume failed; empty if it did not
+ */
+public record ResumeMemory(long idleSince, long retryAt, int failures, String lastFailure) {
+    public static ResumeMemory fresh(long nanos) {
+        return new ResumeMemory(nanos, nanos, 0, "");
+    }
+}

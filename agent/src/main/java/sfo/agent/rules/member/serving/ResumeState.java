@@ -1,0 +1,18 @@
+package sfo.agent.rules.member.serving;
+
+import sfo.agent.rules.member.core.Stage;
+
+/** The states of a request that serves the group under a claim that this appliance already owns. */
+public sealed interface ResumeState extends Stage {
+    /** The other voters are being asked whether they know a higher claim. */
+    record AskingPeers() implements ResumeState {}
+
+    /** The write hold has not yet passed since this appliance stopped serving. */
+    record AwaitingHold() implements ResumeState {}
+
+    /** After a failed handover, a majority must confirm the claim. */
+    record AwaitingConfirmation(String failure) implements ResumeState {}
+
+    /** The resources are being released, to be started again. */
+    record Stopping() implements ResumeState {}
+}

@@ -1,0 +1,125 @@
+package sfo.agent.rules.member.serving;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import sfo.agent.rules.member.core.DecisionContext;
+import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.agent.rules.saga.Planner;
+import sfo.agent.rules.saga.SagaInput;
+import sfo.agent.rules.saga.SagaRequest;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Requests.Operator;
+import sfo.protocol.events.GroupEvent;
+import sfo.protocol.events.SagaEvent;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Mac;
+import sfo.protocol.model.Target;
+import sfo.protocol.model.Volume;
+import sfo.protocol.plan.Plan;
+
+/** Plans sagas, opens them and reopens them. Each is recorded in the member's journal before it is told (I3). */
+public final class Sagas {
+    private final DecisionContext context;
+    private final LivenessMachine liveness;
+
+    public Sagas(DecisionContext context, LivenessMachine liveness) {
+        this.context = context;
+        this.liveness = liveness;
+    }
+
+    public Plan plan(GroupDefinition group, String from, Claim claim, List<Target> targets) {
+        return plan(
+                group, from, claim, targets, Optional.empty(), context.journal().skipped());
+    }
+
+    public Plan planFailover(GroupDefinition group, String from, Claim claim, Requests.Failover request) {
+        return plan(group, from, claim, List.of(), request.mac(), request.skip());
+    }
+
+    /** The plan that serves this definition here, under the known claim. */
+    public Plan planLocal(GroupDefinition group) {
+        return plan(group, context.self(), context.claim(), List.of());
+    }
+
+    private Plan plan(
+            GroupDefinition group,
+            String from,
+            Claim claim,
+            List<Target> targets,
+            Optional<Mac> mac,
+            List<String> skipped) {
+        Map<String, String> mounts = new HashMap<>();
+        for (Volume volume : group.volumes()) {
+            mounts.put(volume.name(), context.me().mounts().of(context.group(), volume.name()));
+        }
+        return Planner.plan(
+                new Planner.Input(group, context.self(), from, claim, mounts, targets, liveness.connections(from), mac),
+                skipped);
+    }
+
+    /** Stores which resources stay offline. */
+    public void skip(List<String> resources) {
+        if (!resources.equals(context.journal().skipped())) {
+            context.store((n, at) -> new GroupEvent.Skipped(n, resources, at));
+        }
+    }
+
+    /** Lets the next saga inspect the host ahead of time. */
+    public void prepare(Plan plan, Claim claim, Duration delay) {
+        context.tellSaga(nextId(claim), new SagaRequest.Prepare(plan, delay.toMillis()));
+    }
+
+    /** Returns the new saga's id. */
+    public String open(SagaRequest.Open request) {
+        String id = nextId(request.claim());
+        boolean takesOver = request.kind() == SagaEvent.Kind.FAILOVER || request.kind() == SagaEvent.Kind.HAND_OVER;
+        Optional<String> from = Optional.of(request.plan().from()).filter(it -> takesOver);
+        context.store((n, at) -> new GroupEvent.OperationOpened(n, id, from, at));
+        context.tellSaga(id, request);
+        return id;
+    }
+
+    /** Opens a saga that serves the group under the known claim. */
+    public String openLocal(SagaEvent.Kind kind, Operator by) {
+        return open(new SagaRequest.Open(
+                kind, planLocal(context.definition()), context.claim(), by, Optional.empty(), OptionalLong.empty()));
+    }
+
+    private String nextId(Claim claim) {
+        return context.journal().nextSaga(context.group(), claim.generation());
+    }
+
+    /** Reopens the serving saga for a request that releases its resources, and returns its id. */
+    public String reopen(String why, SagaInput request) {
+        String saga = reopen(why);
+        context.tellSaga(saga, request);
+        return saga;
+    }
+
+    private String reopen(String why) {
+        String saga = context.journal().servingSaga().orElseThrow();
+        context.store((n, at) -> new GroupEvent.OperationReopened(n, saga, why, at));
+        return saga;
+    }
+
+    /** Another appliance owns the claim. Reopening the saga makes {@link #supersededRelease} apply to it. */
+    public void release() {
+        if (context.journal().openOperation().isEmpty()) {
+            reopen(context.claimedBy());
+        }
+    }
+
+    /** An open saga is rolled back as soon as another appliance is known to own the claim (I1). */
+    public Optional<MemberEffect> supersededRelease() {
+        return context.journal()
+                .openOperation()
+                .filter(saga -> !context.ownsClaim() && !context.claim().isNone())
+                .map(saga -> new MemberEffect.Saga(saga, new SagaInput.Release(context.claimedBy())));
+    }
+}

@@ -1,0 +1,58 @@
+package sfo.agent.rules.readiness;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Timings;
+
+/**
+ * When replication to this appliance stopped. A mirror records only the wall-clock time, so each loss is also dated on
+ * the monotonic clock when it is first reported.
+ *
+ * @param nanos by the recorded time of each loss, the same moment on the monotonic clock
+ * @param beforeBoot whether a loss dates from an earlier boot
+ */
+public record LossTimes(Map<Instant, Long> nanos, boolean beforeBoot) {
+    public static final LossTimes NONE = new LossTimes(Map.of(), false);
+
+    private static final Duration CLOCK_TOLERANCE = Duration.ofMillis(500);
+
+    /** The losses in {@code mirrors}. Those that are already known keep their monotonic time. */
+    public LossTimes updated(Collection<MirrorState> mirrors, Instant wall, long now) {
+        Map<Instant, Long> next = new HashMap<>();
+        boolean earlier = false;
+        for (MirrorState mirror : mirrors) {
+            if (mirror.sync() == Sync.LOST || mirror.sync() == Sync.CLEAN) {
+                earlier |= mirror.earlier();
+                mirror.since().ifPresent(since -> {
+                    long age = Math.max(0, Duration.between(since, wall).toNanos());
+                    next.put(since, nanos.getOrDefault(since, now - age));
+                });
+            }
+        }
+        return new LossTimes(Map.copyOf(next), earlier);
+    }
+
+    /**
+     * Whether the losses can be compared with a probe that began at {@code probedAt} (ADR 0006). After a reboot, or
+     * after the clock was set back, an old loss could look recent.
+     */
+    public boolean areTrustworthy(Instant probedAt, Instant wall, long now) {
+        return !beforeBoot
+                && nanos.entrySet().stream().allMatch(loss -> {
+                    Duration setBack =
+                            Duration.ofNanos(now - loss.getValue()).minus(Duration.between(loss.getKey(), wall));
+                    return setBack.compareTo(CLOCK_TOLERANCE) <= 0
+                            && !loss.getKey().isAfter(probedAt.plus(Timings.PROOF_WINDOW));
+                });
+    }
+
+    /** The same for mirror states that were read just now. */
+    public static boolean areTrustworthy(Collection<MirrorState> mirrors, Instant probedAt, Instant wall) {
+        return NONE.updated(mirrors, wall, 0).areTrustworthy(probedAt, wall, 0);
+    }
+}

@@ -1,0 +1,14 @@
+package sfo.agent.rules.readiness;
+
+import sfo.protocol.control.Views.DossierView;
+
+/** The conclusion of a liveness report. The names are the report's stored and sent form. */
+public enum Verdict {
+    ALIVE,
+    DEAD,
+    UNKNOWN;
+
+    public boolean isOf(DossierView report) {
+        return name().equals(report.verdict());
+    }
+}

@@ -1,0 +1,89 @@
+package sfo.agent.rules.member.election;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import sfo.agent.rules.Sample;
+import sfo.agent.rules.member.OneMember;
+import sfo.agent.rules.member.Voting;
+import sfo.agent.rules.member.core.DecisionContext;
+import sfo.agent.rules.member.lease.LeaseMachine;
+import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.protocol.events.GroupEvent;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Timings;
+import sfo.protocol.peer.GroupMessage;
+
+/** Each condition for a vote, broken alone. The voter is b and the candidate c; a was active. */
+class ElectionMachineTest {
+    private static final GroupDefinition GROUP = Voting.group(Voting.witness(5));
+    private static final Claim PROPOSED = Sample.claim(2, "c");
+    private static final long AFTER_THE_LEASE = 6_250;
+
+    private final OneMember b = OneMember.of("b", GROUP, Voting.A1).at(AFTER_THE_LEASE);
+
+    private static Vote vote(OneMember voter, Claim claim, long version, long markMillis) {
+        DecisionContext context = new DecisionContext(
+                voter.me, voter.state, voter.memory.operation(), Voting.at(voter.millis), signal -> {});
+        LivenessMachine liveness = new LivenessMachine(context, voter.memory.liveness());
+        LeaseMachine lease = new LeaseMachine(context, voter.memory.lease(), liveness);
+        return new ElectionMachine(context, liveness, lease, new Claims(context, liveness, lease))
+                .vote(new GroupMessage.Propose("c", "files", claim, version, "run:" + markMillis * 1_000_000));
+    }
+
+    private static Vote vote(OneMember voter, Claim claim) {
+        return vote(voter, claim, GROUP.version(), voter.millis);
+    }
+
+    @Test
+    void grantsWhenEveryConditionHolds() {
+        assertThat(vote(b, PROPOSED)).isEqualTo(Vote.GRANTED);
+    }
+
+    @Test
+    void abstainsAfterLosingTheJournal() {
+        assertThat(vote(b.forgetful(), PROPOSED)).isEqualTo(Vote.ABSTAINING);
+    }
+
+    @Test
+    void refusesWhileServing() {
+        assertThat(vote(OneMember.serving("a", GROUP, Voting.A1).at(AFTER_THE_LEASE), PROPOSED))
+                .isEqualTo(Vote.SERVING);
+    }
+
+    @Test
+    void yieldsAsACandidateOnlyToAHigherClaim() {
+        b.stored(n -> new GroupEvent.Leased(n, Voting.A1, Voting.NOON))
+                .wants(OneMember.failover())
+                .proved(OneMember.failover(), "a");
+
+        assertThat(vote(b, Sample.claim(1, "c"))).isEqualTo(Vote.OWN_CLAIM_HIGHER);
+        assertThat(vote(b, Sample.claim(3, "c"))).isEqualTo(Vote.GRANTED);
+    }
+
+    @Test
+    void refusesAnotherDefinition() {
+        assertThat(vote(b, PROPOSED, GROUP.version() + 1, b.millis)).isEqualTo(Vote.OTHER_DEFINITION);
+        assertThat(vote(b, PROPOSED, 0, b.millis)).isEqualTo(Vote.OTHER_DEFINITION);
+    }
+
+    @Test
+    void refusesAnOldProposal() {
+        assertThat(vote(b, PROPOSED, GROUP.version(), b.millis - Timings.FRESH.toMillis()))
+                .isEqualTo(Vote.STALE);
+    }
+
+    @Test
+    void refusesWhileALeaseMayRun() {
+        assertThat(vote(b.at(AFTER_THE_LEASE - 1), PROPOSED)).isEqualTo(Vote.ACTIVE_MAY_SERVE);
+    }
+
+    @Test
+    void refusesASecondClaimOfOneGeneration() {
+        b.stored(n -> new GroupEvent.ClaimKnown(n, PROPOSED, "proposed by c", Voting.NOON));
+
+        assertThat(vote(b, PROPOSED)).isEqualTo(Vote.GRANTED);
+        assertThat(vote(b, Sample.claim(2, "d"))).isEqualTo(Vote.OUTRANKED);
+    }
+}

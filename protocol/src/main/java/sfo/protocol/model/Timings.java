@@ -1,0 +1,75 @@
+package sfo.protocol.model;
+
+import java.time.Duration;
+
+/**
+ * The timings on which safety depends. They are part of the peer protocol, because every member relies on the others
+ * using the same values. The class does not load if one of the inequalities at its end is broken.
+ */
+public final class Timings {
+    /** The interval between a member's heartbeats. */
+    public static final Duration HEARTBEAT = Duration.ofSeconds(1);
+
+    /** A member is silent after this long without a message. */
+    public static final Duration SILENT = Duration.ofSeconds(3);
+
+    /** A message is fresh if it quotes a heartbeat that its receiver sent within this time. */
+    public static final Duration FRESH = Duration.ofSeconds(5);
+
+    /** How long a standby waits for the next report on a request that it has forwarded. */
+    public static final Duration FORWARD_TIMEOUT = Duration.ofSeconds(10);
+
+    /** A replica records the loss of its link after this long without traffic. */
+    public static final Duration REPLICA_TIMEOUT = Duration.ofSeconds(3);
+
+    /** A primary whose replica vanishes acknowledges no write for this long before it continues standalone. */
+    public static final Duration PRIMARY_TIMEOUT = Duration.ofSeconds(4);
+
+    /** A replica is up to date if its primary was proved down within this time after the link was lost. */
+    public static final Duration PROOF_WINDOW = Duration.ofSeconds(3);
+
+    /**
+     * With automatic failover, a primary that loses its replica acknowledges no write for this long. In any group, clients
+     * wait this long for the agent to end the group's other links.
+     */
+    public static final Duration WRITE_HOLD = Duration.ofSeconds(AutoFailover.HOLD_SECONDS);
+
+    /** Replicas of one group are crash-consistent with each other if their links ended within this time. */
+    public static final Duration CONSISTENCY_WINDOW = Duration.ofSeconds(8);
+
+    /** The longest lease of a group with automatic failover and mirrored volumes. */
+    public static final Duration LONGEST_AUTOMATIC_LEASE = Duration.ofSeconds(6);
+
+    /** How long the receiver of a handover permit may use it, counted from its request. */
+    public static final Duration PERMIT = Duration.ofSeconds(15);
+
+    /** The interval at which a receiver that is still starting asks for its permit to be extended. */
+    public static final Duration PERMIT_RENEWAL = Duration.ofSeconds(5);
+
+    /** How long the giver waits before it considers a permit expired. */
+    public static final Duration PERMIT_WAIT = Duration.ofSeconds(17);
+
+    private Timings() {}
+
+    /** How long a voter waits for a lease to expire. The margin covers clock drift and the kernel's timer. */
+    public static Duration leaseWait(Duration lease) {
+        return lease.plusSeconds(1).plus(lease.dividedBy(20));
+    }
+
+    static {
+        require(HEARTBEAT.multipliedBy(2), SILENT, "one lost heartbeat must not make a member silent");
+        require(FRESH, FORWARD_TIMEOUT, "a forwarded request must not start after its operator was told it failed");
+        require(PROOF_WINDOW, PRIMARY_TIMEOUT, "a primary proved down in time must not have written alone (I4)");
+        require(REPLICA_TIMEOUT, PRIMARY_TIMEOUT, "a replica must notice the loss before its primary continues (I4)");
+        require(CONSISTENCY_WINDOW, WRITE_HOLD, "a primary must not continue on one volume within the window");
+        require(leaseWait(LONGEST_AUTOMATIC_LEASE), WRITE_HOLD, "a lease must expire during the write hold (I4)");
+        require(PERMIT_RENEWAL.multipliedBy(2), PERMIT, "one lost request must not end a permit");
+        require(PERMIT, PERMIT_WAIT, "a permit must expire at its receiver first, despite clock drift (I1)");
+    }
+
+    static void require(Duration shorter, Duration longer, String rule) {
+        if (shorter.compareTo(longer) >= 0) {
+            throw new IllegalStateException(rule + ": " + shorter + " is not shorter than " + longer);
+        }
+    }
+}

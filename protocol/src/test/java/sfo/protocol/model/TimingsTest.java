@@ -1,0 +1,25 @@
+package sfo.protocol.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.time.Duration;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class TimingsTest {
+    @Test
+    void rejectsATimingThatIsNotShorter() {
+        assertThatThrownBy(() -> Timings.require(Timings.PRIMARY_TIMEOUT, Timings.PRIMARY_TIMEOUT, "rule"))
+                .isInstanceOf(IllegalStateException.class);
+    }
+
+    /** A member of an earlier release relies on these during a rolling upgrade. */
+    @Test
+    void keepsTheReleasedValues() {
+        assertThat(Stream.of(Timings.PROOF_WINDOW, Timings.PRIMARY_TIMEOUT, Timings.WRITE_HOLD, Timings.PERMIT)
+                        .map(Duration::toSeconds))
+                .containsExactly(3L, 4L, 10L, 15L);
+        assertThat(Timings.leaseWait(Duration.ofSeconds(5))).isEqualTo(Duration.ofMillis(6_250));
+    }
+}
