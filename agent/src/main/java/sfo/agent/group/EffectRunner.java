@@ -21,6 +21,7 @@ import sfo.agent.rules.member.core.Dispatch;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.replication.MirrorInput;
 import sfo.agent.rules.readiness.LivenessRules;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.rules.readiness.Verdict;
@@ -55,16 +56,12 @@ final class EffectRunner {
             .on(MemberEffect.InspectMounts.class, EffectRunner::inspectMounts)
             .on(MemberEffect.AskClaims.class, EffectRunner::askClaims)
             .on(MemberEffect.ReadSaga.class, EffectRunner::readSaga)
-            .on(
-                    MemberEffect.AcceptLoss.class,
-                    (r, e) -> r.mirrors.tell(new Mirrors.AcceptLoss(r.me.group(), e.accepted())))
+            .on(MemberEffect.AcceptLoss.class, (r, e) -> r.tellMirrors(new MirrorInput.AcceptLoss(e.accepted())))
             .on(
                     MemberEffect.PeerMirrors.class,
-                    (r, e) -> r.mirrors.tell(new Mirrors.PeerStates(r.me.group(), e.peer(), e.states())))
+                    (r, e) -> r.tellMirrors(new MirrorInput.PeerStates(e.peer(), e.states())))
             .on(MemberEffect.SetMirroring.class, EffectRunner::setMirroring)
-            .on(
-                    MemberEffect.DropMirror.class,
-                    (r, e) -> r.mirrors.tell(new Mirrors.Drop(r.me.group(), e.volume(), e.link())))
+            .on(MemberEffect.DropMirror.class, (r, e) -> r.tellMirrors(new MirrorInput.Drop(e.volume(), e.link())))
             .on(MemberEffect.SayHello.class, (r, e) -> r.around.peers().sayHello())
             .on(MemberEffect.ListConnections.class, (r, e) -> r.listConnections())
             .on(MemberEffect.Down.class, (r, e) -> r.around.peers().down(e.appliance()))
@@ -113,6 +110,10 @@ final class EffectRunner {
 
     void carryOut(MemberEffect effect) {
         EFFECTS.accept(this, effect);
+    }
+
+    private void tellMirrors(MirrorInput input) {
+        mirrors.tell(new Mirrors.In(me.group(), input));
     }
 
     private void readSaga(MemberEffect.ReadSaga read) {

@@ -38,6 +38,7 @@ import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.Moment;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.replication.Assignment;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.rules.saga.SagaViews;
 import sfo.config.load.Settings;
@@ -296,15 +297,7 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
                         new sfo.protocol.peer.Hello.GroupClaim(me.group(), state.version(), state.claim(), serves),
                         state.openOperation().isPresent());
         tellHolding(state);
-        state.definition()
-                .ifPresent(d -> mirrorKeeper.tell(new Mirrors.Standing(
-                        d,
-                        state.claim(),
-                        // not while an undo or a release takes the mirrors down in order
-                        serves && state.openOperation().isEmpty(),
-                        state.unmirrored(),
-                        state.destroyed() || !d.members().contains(me.self()),
-                        mirrorStates)));
+        mirrorKeeper.tell(new Mirrors.Assigned(me.group(), Assignment.of(state, me), mirrorStates));
     }
 
     private void tellHolding(GroupState state) {

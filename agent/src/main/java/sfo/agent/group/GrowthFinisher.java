@@ -20,6 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import sfo.agent.rules.member.replication.Assignment;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.Growth;
@@ -42,17 +43,17 @@ final class GrowthFinisher extends AbstractBehavior<GrowthFinisher.Command> {
 
     sealed interface Command {}
 
-    record GroupChanged(Mirrors.Standing standing) implements Command {}
+    record GroupChanged(String group, Optional<Assignment> assignment) implements Command {}
 
     record PeerSays(MirrorMessage message) implements Command {}
 
     private record Retry(String group) implements Command {}
 
-    private record Ended(Mirrors.Standing standing, String error) implements Command {}
+    private record Ended(Assignment assignment, String error) implements Command {}
 
     private final GroupEnvironment around;
     private final TimerScheduler<Command> timers;
-    private final Map<String, Mirrors.Standing> groups = new HashMap<>();
+    private final Map<String, Assignment> groups = new HashMap<>();
     private final Set<String> running = new HashSet<>();
     private final Map<String, String> errors = new HashMap<>();
     private final Map<String, CompletableFuture<MirrorMessage.ReplicaResized>> asked = new ConcurrentHashMap<>();
@@ -71,42 +72,37 @@ final class GrowthFinisher extends AbstractBehavior<GrowthFinisher.Command> {
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(GroupChanged.class, c -> changed(c.standing()))
+                .onMessage(GroupChanged.class, this::changed)
                 .onMessage(Retry.class, c -> start(c.group()))
                 .onMessage(Ended.class, this::ended)
                 .onMessage(PeerSays.class, c -> peerSays(c.message()))
                 .build();
     }
 
-    private Behavior<Command> changed(Mirrors.Standing standing) {
-        String group = standing.group().name();
-        if (standing.gone()) {
-            groups.remove(group);
-            return this;
-        }
-        groups.put(group, standing);
-        return start(group);
+    private Behavior<Command> changed(GroupChanged change) {
+        groups.compute(change.group(), (group, before) -> change.assignment().orElse(null));
+        return start(change.group());
     }
 
     private Behavior<Command> start(String group) {
-        Mirrors.Standing standing = groups.get(group);
-        if (standing != null && standing.holds() && running.add(group)) {
+        Assignment assignment = groups.get(group);
+        if (assignment != null && assignment.active() && running.add(group)) {
             getContext()
                     .pipeToSelf(
-                            around.runner().waiting(() -> finishAll(standing)),
-                            (error, e) -> new Ended(standing, e == null ? error : Failures.why(e)));
+                            around.runner().waiting(() -> finishAll(assignment)),
+                            (error, e) -> new Ended(assignment, e == null ? error : Failures.why(e)));
         }
         return this;
     }
 
     /** Returns the errors. One volume's failure does not hold up the others. */
-    private String finishAll(Mirrors.Standing standing) {
-        String group = standing.group().name();
+    private String finishAll(Assignment assignment) {
+        String group = assignment.group().name();
         List<String> failed = new ArrayList<>();
-        for (Volume volume : standing.group().volumes()) {
+        for (Volume volume : assignment.group().volumes()) {
             try {
                 if (growth().isPending(group, volume)) {
-                    growth().finish(group, volume, new PeerReplica(standing, volume), Call.within(LIMIT));
+                    growth().finish(group, volume, new PeerReplica(assignment, volume), Call.within(LIMIT));
                 }
             } catch (HostException e) {
                 failed.add("volume " + volume.name() + ": " + e.getMessage());
@@ -116,7 +112,7 @@ final class GrowthFinisher extends AbstractBehavior<GrowthFinisher.Command> {
     }
 
     private Behavior<Command> ended(Ended c) {
-        String group = c.standing().group().name();
+        String group = c.assignment().group().name();
         running.remove(group);
         boolean repeated = c.error().equals(errors.put(group, c.error()));
         if (!repeated && !c.error().isEmpty()) {
@@ -125,18 +121,18 @@ final class GrowthFinisher extends AbstractBehavior<GrowthFinisher.Command> {
         if (!c.error().isEmpty()) {
             timers.startSingleTimer(new Retry(group), repeated ? SLOW_RETRY : RETRY);
         }
-        return c.standing().equals(groups.get(group)) ? this : start(group);
+        return c.assignment().equals(groups.get(group)) ? this : start(group);
     }
 
     private Behavior<Command> peerSays(MirrorMessage message) {
         if (message instanceof MirrorMessage.ReplicaResized m) {
             Optional.ofNullable(asked.get(m.id())).ifPresent(answer -> answer.complete(m));
         } else if (message instanceof MirrorMessage.ResizeReplica m) {
-            Mirrors.Standing standing = groups.get(m.group());
-            boolean stored = standing != null
-                    && !standing.holds()
-                    && standing.claim().equals(m.claim())
-                    && standing.group().volumes().contains(m.volume());
+            Assignment assignment = groups.get(m.group());
+            boolean stored = assignment != null
+                    && !assignment.active()
+                    && assignment.claim().equals(m.claim())
+                    && assignment.group().volumes().contains(m.volume());
             var unused = around.runner()
                     .blocking(() -> resize(m, stored))
                     .whenComplete((target, e) -> around.peers()
@@ -168,11 +164,11 @@ final class GrowthFinisher extends AbstractBehavior<GrowthFinisher.Command> {
 
     /** Used on a thread for blocking work. */
     private final class PeerReplica implements Growth.Replica {
-        private final Mirrors.Standing standing;
+        private final Assignment assignment;
         private final Volume volume;
 
-        PeerReplica(Mirrors.Standing standing, Volume volume) {
-            this.standing = standing;
+        PeerReplica(Assignment assignment, Volume volume) {
+            this.assignment = assignment;
             this.volume = volume;
         }
 
@@ -187,7 +183,7 @@ final class GrowthFinisher extends AbstractBehavior<GrowthFinisher.Command> {
         }
 
         private Optional<Target> ask(Optional<String> link) throws HostException {
-            String peer = standing.group().peersOf(around.self(), volume).stream()
+            String peer = assignment.group().peersOf(around.self(), volume).stream()
                     .findFirst()
                     .orElseThrow(() -> new HostException("no other member has a replica"));
             String id = UUID.randomUUID().toString();
@@ -198,7 +194,12 @@ final class GrowthFinisher extends AbstractBehavior<GrowthFinisher.Command> {
                         .tell(
                                 peer,
                                 new MirrorMessage.ResizeReplica(
-                                        around.self(), standing.group().name(), id, volume, standing.claim(), link));
+                                        around.self(),
+                                        assignment.group().name(),
+                                        id,
+                                        volume,
+                                        assignment.claim(),
+                                        link));
                 MirrorMessage.ReplicaResized resized = answer.get(ANSWER.toMillis(), TimeUnit.MILLISECONDS);
                 if (resized.refused().isPresent()) {
                     throw new HostException(

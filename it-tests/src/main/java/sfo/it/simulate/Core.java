@@ -18,6 +18,9 @@ import sfo.agent.rules.member.Memory;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.member.core.Moment;
+import sfo.agent.rules.member.replication.MirrorInput;
+import sfo.agent.rules.member.replication.ReplicationMachine;
+import sfo.agent.rules.member.replication.ReplicationMemory;
 import sfo.agent.rules.readiness.LivenessRules;
 import sfo.agent.rules.readiness.LivenessRules.Probe;
 import sfo.agent.rules.readiness.ReadinessRules;
@@ -40,6 +43,10 @@ import sfo.protocol.plan.Plan;
 class Core {
     Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
         return MemberRules.on(me, state, memory, now, input);
+    }
+
+    ReplicationMachine.Result replication(String self, String group, ReplicationMemory memory, MirrorInput input) {
+        return ReplicationMachine.on(self, group, memory, input);
     }
 
     SagaDecision saga(SagaState state, SagaInput input, boolean mayOpen, boolean released, Instant now) {

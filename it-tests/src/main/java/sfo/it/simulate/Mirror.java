@@ -3,14 +3,15 @@ package sfo.it.simulate;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
-import sfo.agent.rules.member.core.Input;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Target;
 import sfo.protocol.model.Timings;
+import sfo.protocol.peer.MirrorMessage;
 
-/** The mirror between the two sides of a pair: replicating, stalled, alone, mid-resync; a model of what daemons do. */
+/** A model of the mirror daemons and their adapter. The agents decide when a mirror starts; see {@link Replication}. */
 final class Mirror {
     private static final long TICK = 250;
 
@@ -45,7 +46,7 @@ final class Mirror {
         }
         for (Part side : sides) {
             examine(side);
-            side.tellMirrors();
+            side.replication.noticeChanges();
         }
     }
 
@@ -96,19 +97,6 @@ final class Mirror {
             s.side.data = new TreeSet<>(p.side.data);
             p.side.written = false;
             p.side.is(Sync.REPLICATING, p.node.wall());
-            s.side.is(Sync.REPLICATING, s.node.wall());
-        } else if (p.side.sync == Sync.SOLO && mayBegin(p, s)) {
-            String link = world.freshId();
-            p.side.link = link;
-            s.side.link = link;
-            p.side.peer = s.name;
-            s.side.peer = p.name;
-            s.side.role = Role.SECONDARY;
-            s.side.claim = p.side.claim;
-            s.side.written = false;
-            s.side.is(Sync.INCONSISTENT, s.node.wall());
-            p.side.is(Sync.SYNCING, p.node.wall());
-            copiedAt = world.now() + 200 + world.dice(4_000);
         }
         if (linked(p, s) && !s.node.frozen) {
             stalledSince = -1;
@@ -138,29 +126,119 @@ final class Mirror {
         }
     }
 
-    /** As the keepers of both sides agree, over the agents' network. */
-    private boolean mayBegin(Part p, Part s) {
-        boolean told = world.network.bothWays(Network.LAN, p.number, s.number)
-                && world.network.bothWays(Network.STORAGE, p.number, s.number)
-                && p.isServing()
-                && s.node.answers();
-        boolean takes = p.mirrors()
-                && s.side.role != Role.PRIMARY
-                && !p.side.broken
-                && !s.side.broken
-                && s.claim().equals(p.side.claim)
-                && (s.side.sync != Sync.SOLO || p.lossAccepted());
-        return told && takes;
+    // The adapter's part in the handshake. Each method returns an error, or an empty string.
+
+    String open(Part replica, MirrorMessage.OpenTarget request) {
+        Side side = replica.side;
+        if (side.broken || side.role == Role.PRIMARY || side.claim.outranks(request.claim())) {
+            return "the replica cannot be opened";
+        }
+        Part primary = group.on(request.from());
+        if (side.sync == Sync.SOLO
+                && !primary.side.data.containsAll(side.data)
+                && !primary.mayDiscard(request.claim())) {
+            throw new World.Violation("I4", replica.name + " gives up diverged writes without an operator's consent");
+        }
+        boolean inUse = side.role == Role.SECONDARY
+                && side.claim.equals(request.claim())
+                && !side.export.isEmpty()
+                && (side.link.isEmpty() || isConnected(primary, replica));
+        if (!inUse) {
+            close(replica);
+            side.sync = side.sync == Sync.CLEAN ? Sync.LOST : side.sync;
+            side.role = Role.SECONDARY;
+            side.claim = request.claim();
+            side.offered = Claim.NONE;
+            side.export = world.freshId();
+        }
+        return "";
+    }
+
+    String dial(Part primary, MirrorMessage.TargetOpened opened) {
+        Part replica = group.on(opened.from());
+        if (!isStandalone(primary, opened.claim()) || !reaches(primary, replica, opened.target())) {
+            return "no connection to the target";
+        }
+        primary.side.connectingTo = opened.target().export();
+        return "";
+    }
+
+    String begin(Part replica, MirrorMessage.Begins request) {
+        Side side = replica.side;
+        Part primary = group.on(request.from());
+        if (!side.link.isEmpty()
+                || !reaches(primary, replica, request.target())
+                || !primary.side.connectingTo.equals(side.export)) {
+            return "the primary is not connected";
+        }
+        side.link = side.export;
+        side.peer = primary.name;
+        side.written = false;
+        side.heard = world.now();
+        side.is(Sync.INCONSISTENT, replica.node.wall());
+        return "";
+    }
+
+    String startResync(Part primary, MirrorMessage.TargetOpened opened) {
+        if (!isStandalone(primary, opened.claim()) || !reaches(primary, group.on(opened.from()), opened.target())) {
+            return "the connection to the target was lost";
+        }
+        primary.side.link = opened.target().export();
+        primary.side.peer = opened.from();
+        primary.side.is(Sync.SYNCING, primary.node.wall());
+        stalledSince = -1;
+        copiedAt = world.now() + 200 + world.dice(4_000);
+        return "";
+    }
+
+    String confirm(Part replica, Claim claim, String link) {
+        Side side = replica.side;
+        if (!side.claim.equals(claim) || !side.link.equals(link) || !linked(other(replica), replica)) {
+            return "the replica is not connected on this link";
+        }
+        if (side.sync == Sync.INCONSISTENT) {
+            side.is(Sync.REPLICATING, replica.node.wall());
+            side.linkLived = replica.node.wall();
+        }
+        return "";
+    }
+
+    void close(Part replica) {
+        Side side = replica.side;
+        if (side.role == Role.SECONDARY) {
+            if (side.sync == Sync.REPLICATING) {
+                side.is(Sync.LOST, side.linkLived);
+            }
+            side.role = Role.IDLE;
+            side.link = "";
+            side.export = "";
+        }
+    }
+
+    private static boolean isStandalone(Part primary, Claim claim) {
+        Side side = primary.side;
+        return side.role == Role.PRIMARY && side.sync == Sync.SOLO && side.claim.equals(claim) && !side.broken;
+    }
+
+    private boolean reaches(Part primary, Part replica, Target target) {
+        return replica.side.role == Role.SECONDARY
+                && replica.side.export.equals(target.export())
+                && !replica.side.broken
+                && !replica.node.frozen
+                && world.network.bothWays(Network.STORAGE, primary.number, replica.number);
+    }
+
+    private boolean isConnected(Part primary, Part replica) {
+        return primary.node.power
+                && (primary.side.link.equals(replica.side.link) || primary.side.connectingTo.equals(replica.side.link))
+                && world.network.bothWays(Network.STORAGE, primary.number, replica.number);
     }
 
     /** A secondary notices in its own time that its primary is gone, at the latest when it has been silent for too long. */
     void examine(Part s) {
-        if (s.node.power && s.side.role == Role.SECONDARY && !s.node.frozen) {
-            Part p = other(s);
-            boolean gone = !p.node.power
-                    || s.side.broken
-                    || !p.side.link.equals(s.side.link)
-                    || !world.network.bothWays(Network.STORAGE, p.number, s.number);
+        boolean awaitsPrimary = s.side.link.isEmpty() && !s.side.export.isEmpty();
+        if (s.node.power && s.side.role == Role.SECONDARY && !s.node.frozen && !awaitsPrimary) {
+            boolean gone = s.side.broken || !isConnected(other(s), s);
             if (!gone) {
                 s.side.linkLived = s.node.wall();
                 s.side.heard = world.now();
@@ -169,8 +247,7 @@ final class Mirror {
                     s.side.is(Sync.LOST, s.side.linkLived);
                 }
                 if (s.side.offered.isNone()) {
-                    s.side.role = Role.IDLE;
-                    s.side.link = "";
+                    close(s);
                 }
             }
         }
@@ -228,6 +305,7 @@ final class Mirror {
         side.role = Role.PRIMARY;
         side.claim = claim;
         side.link = "";
+        side.export = "";
         side.offered = Claim.NONE;
         side.is(Sync.SOLO, part.node.wall());
         return "";
@@ -242,9 +320,10 @@ final class Mirror {
         Part s = other(part);
         if (side.sync == Sync.REPLICATING && linked(part, s) && !s.node.frozen) {
             side.is(Sync.CLEAN, part.node.wall());
-            s.side.is(Sync.CLEAN, s.node.wall());
-            s.side.role = Role.IDLE;
-            s.side.link = "";
+            if (s.side.sync == Sync.REPLICATING) {
+                s.side.is(Sync.CLEAN, s.node.wall());
+            }
+            close(s);
         } else if (side.sync == Sync.SOLO && !side.written && before.containsKey("sync")) {
             Sync was = Sync.valueOf(before.getOrDefault("sync", "SOLO"));
             side.sync = was == Sync.REPLICATING ? Sync.LOST : was;
@@ -291,10 +370,5 @@ final class Mirror {
         giver.side.is(Sync.REPLICATING, giver.node.wall());
         stalledSince = -1;
         return "";
-    }
-
-    /** A change of the mirror, for the member. */
-    static Input states(Part part) {
-        return new Input.Mirrors(List.of(part.side.state(part.group.name(), Group.VOLUME)));
     }
 }

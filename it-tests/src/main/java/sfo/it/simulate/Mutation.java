@@ -35,7 +35,13 @@ import sfo.agent.rules.member.failover.FailoverState;
 import sfo.agent.rules.member.handover.GiverMemory;
 import sfo.agent.rules.member.handover.GiverState;
 import sfo.agent.rules.member.lease.LeaseMemory;
+import sfo.agent.rules.member.replication.Assignment;
+import sfo.agent.rules.member.replication.MirrorEffect;
+import sfo.agent.rules.member.replication.MirrorInput;
+import sfo.agent.rules.member.replication.MirrorTask;
 import sfo.agent.rules.member.replication.ReplicaMemory;
+import sfo.agent.rules.member.replication.ReplicationMachine;
+import sfo.agent.rules.member.replication.ReplicationMemory;
 import sfo.agent.rules.readiness.LivenessRules.Heard;
 import sfo.agent.rules.readiness.LivenessRules.Probe;
 import sfo.agent.rules.readiness.LossTimes;
@@ -59,8 +65,10 @@ import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Timings;
+import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
+import sfo.protocol.peer.MirrorMessage;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Phase;
 import sfo.protocol.plan.Plan;
@@ -687,6 +695,56 @@ enum Mutation {
                             .memory()
                     : memory;
             return super.member(me, state, seen, now, input);
+        }
+    }),
+    /** opens a replica with diverged writes although no operator agreed to discard them */
+    OVERWRITE_DIVERGED_WRITES(new Core() {
+        @Override
+        ReplicationMachine.Result replication(String self, String group, ReplicationMemory memory, MirrorInput input) {
+            MirrorInput forced =
+                    input instanceof MirrorInput.Received in && in.message() instanceof MirrorMessage.OpenTarget m
+                            ? new MirrorInput.Received(
+                                    new MirrorMessage.OpenTarget(m.from(), group, m.volume(), m.claim(), true))
+                            : input;
+            return super.replication(self, group, memory, forced);
+        }
+    }),
+    /** tells the standby that its replica is up to date while the resync still runs */
+    CONFIRM_DURING_THE_RESYNC(new Core() {
+        @Override
+        ReplicationMachine.Result replication(String self, String group, ReplicationMemory memory, MirrorInput input) {
+            ReplicationMachine.Result result = super.replication(self, group, memory, input);
+            List<MirrorEffect> effects = new ArrayList<>(result.effects());
+            if (input instanceof MirrorInput.StatesRead read
+                    && read.states().get(0).sync() == Sync.SYNCING) {
+                MirrorState primary = read.states().get(0);
+                memory.assignment().map(Assignment::group).ifPresent(known -> {
+                    Volume volume = known.volumes().get(0);
+                    MirrorMessage synced =
+                            new MirrorMessage.Synced(self, group, volume, primary.claim(), primary.link());
+                    known.peersOf(self, volume).forEach(peer -> effects.add(new MirrorEffect.Send(peer, synced)));
+                });
+            }
+            return new ReplicationMachine.Result(result.memory(), effects, result.unsettled());
+        }
+    }),
+    /** starts the resync before the standby has marked its replica as inconsistent */
+    RESYNC_WITHOUT_MARKING_THE_REPLICA(World.FIRST_WITH_SPARES, new Core() {
+        @Override
+        ReplicationMachine.Result replication(String self, String group, ReplicationMemory memory, MirrorInput input) {
+            MirrorInput skipped =
+                    input instanceof MirrorInput.Received in && in.message() instanceof MirrorMessage.Begins m
+                            ? new MirrorInput.TaskEnded(new MirrorTask.Begin(m.volume(), m), "")
+                            : input;
+            return super.replication(self, group, memory, skipped);
+        }
+    }),
+    /** never asks again for a replica that did not open */
+    OPEN_THE_REPLICA_ONLY_ONCE(World.FIRST_WITH_SPARES, new Core() {
+        @Override
+        ReplicationMachine.Result replication(String self, String group, ReplicationMemory memory, MirrorInput input) {
+            ReplicationMachine.Result result = super.replication(self, group, memory, input);
+            return new ReplicationMachine.Result(result.memory(), result.effects(), false);
         }
     });
 

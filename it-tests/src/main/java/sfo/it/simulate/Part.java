@@ -5,9 +5,11 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -24,6 +26,8 @@ import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.Moment;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.replication.Assignment;
+import sfo.agent.rules.member.replication.MirrorInput;
 import sfo.agent.rules.readiness.LivenessRules;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.rules.readiness.Verdict;
@@ -39,7 +43,6 @@ import sfo.protocol.events.SagaEvent;
 import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
-import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.Target;
 import sfo.protocol.peer.GroupMessage;
@@ -65,6 +68,7 @@ final class Part {
     final String name;
     final Side side = new Side();
     final Hands hands;
+    final Replication replication;
     private final Drills drills;
 
     /** What is on disk. */
@@ -80,8 +84,6 @@ final class Part {
     private final Map<String, Heard> hears = new HashMap<>();
     private boolean storing;
     private final Map<String, Saga> sagas = new TreeMap<>();
-    private boolean acceptLoss;
-    private List<MirrorState> toldMirrors = List.of();
     private final Map<String, OperatorRequest> wishes = new HashMap<>();
     /** What an operator's command goes on with, by the name under which it is answered. */
     private final Map<String, Runnable> then = new HashMap<>();
@@ -89,6 +91,9 @@ final class Part {
     private Optional<Part> apartFrom = Optional.empty();
     /** The last operation that an operator began here put up with lost writes. */
     private boolean lossPutUpWith;
+
+    /** The claims under which an operator agreed to discard the diverged writes of a replica. */
+    private final Set<Claim> mayDiscard = new HashSet<>();
 
     private Claim lossAcceptedUnder = Claim.NONE;
     private boolean takesOver;
@@ -106,6 +111,7 @@ final class Part {
         this.number = node.number;
         this.name = node.name;
         this.hands = new Hands(this);
+        this.replication = new Replication(this);
         this.drills = new Drills(this);
         this.me = member("");
         if (world.spares) {
@@ -166,8 +172,8 @@ final class Part {
                 && state.openOperation().isEmpty();
     }
 
-    boolean lossAccepted() {
-        return acceptLoss;
+    boolean mayDiscard(Claim claim) {
+        return mayDiscard.contains(claim);
     }
 
     boolean lossPutUpWith() {
@@ -305,8 +311,7 @@ final class Part {
         sagas.clear();
         wishes.clear();
         then.clear();
-        acceptLoss = false;
-        toldMirrors = List.of();
+        replication.agentStarts();
         me = member(world.freshId() + ":");
         state = stored;
         memory = Memory.fresh(node.nanos());
@@ -322,6 +327,7 @@ final class Part {
 
     private void tick() {
         take(new Input.Tick());
+        replication.tick();
         if (world.probes && isServing()) {
             saga(state.servingSaga().orElseThrow()).look();
         }
@@ -453,6 +459,9 @@ final class Part {
     private void carryOut(MemberEffect act) {
         if (act instanceof MemberEffect.PublishStanding) {
             tellHolding();
+            state.definition().ifPresent(known -> replication.take(new MirrorInput.Assigned(Assignment.of(state, me))));
+        } else if (act instanceof MemberEffect.PeerMirrors a) {
+            replication.take(new MirrorInput.PeerStates(a.peer(), a.states()));
         } else if (act instanceof MemberEffect.Send a) {
             send(a.to(), a.message());
         } else if (act instanceof MemberEffect.Reply a) {
@@ -518,13 +527,12 @@ final class Part {
         } else if (act instanceof MemberEffect.Fence a) {
             fence(a);
         } else if (act instanceof MemberEffect.DropMirror a) {
-            node.later(world.dice(200), () -> {
-                if (side.link.equals(a.link())) {
-                    group.mirror.end(this);
-                }
-            });
+            replication.take(new MirrorInput.Drop(a.volume(), a.link()));
         } else if (act instanceof MemberEffect.AcceptLoss a) {
-            acceptLoss = a.accepted();
+            if (a.accepted()) {
+                mayDiscard.add(state.claim());
+            }
+            replication.take(new MirrorInput.AcceptLoss(a.accepted()));
         } else if (act instanceof MemberEffect.SetMirroring a) {
             if (!a.enabled()) {
                 group.mirror.end(this);
@@ -594,17 +602,6 @@ final class Part {
             }
             take(new Input.PeerClaims(a.requestId(), said));
         });
-    }
-
-    /** The member is told of its side of the mirror whenever that changes. */
-    void tellMirrors() {
-        if (node.answers() && group.hasVolume() && group.isMember(this)) {
-            List<MirrorState> now = List.of(side.state(group.name(), Group.VOLUME));
-            if (!now.equals(toldMirrors)) {
-                toldMirrors = now;
-                node.later(world.dice(100), () -> take(Mirror.states(this)));
-            }
-        }
     }
 
     // --- operators

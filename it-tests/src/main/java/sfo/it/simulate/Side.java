@@ -22,6 +22,10 @@ final class Side {
     String link = "";
     /** The other end of the last link. */
     String peer = "";
+    /** On a replica, the export that is open and on which no resync has begun; it names the next link. */
+    String export = "";
+    /** On a primary, the export to which it has connected, until the resync starts. */
+    String connectingTo = "";
     /** Numbers of the records that it has. */
     Set<Integer> data = new TreeSet<>();
     /** Records that were written here while nobody else got them, since it was promoted. */
@@ -74,6 +78,8 @@ final class Side {
         earlier = true;
         role = Role.IDLE;
         link = "";
+        export = "";
+        connectingTo = "";
         offered = Claim.NONE;
     }
 }

@@ -1,0 +1,209 @@
+package sfo.agent.group;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import sfo.agent.rules.member.replication.MirrorInput;
+import sfo.agent.rules.member.replication.MirrorTask;
+import sfo.agent.rules.member.replication.ReplicationMachine;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.volume.Mirror;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Target;
+import sfo.protocol.model.Volume;
+import sfo.protocol.peer.MirrorMessage;
+
+/** Runs the tasks of {@link ReplicationMachine} on the host's mirrors, off the actor's thread. */
+final class MirrorTasks {
+    private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final Duration BEGIN_TIMEOUT = Duration.ofSeconds(5);
+
+    private final GroupEnvironment around;
+    private final PeerSums sums;
+
+    /** By target, the replica's answer for which a {@link MirrorTask.Connect} waits. */
+    private final Map<Target, CompletableFuture<Optional<String>>> begun = new ConcurrentHashMap<>();
+
+    MirrorTasks(GroupEnvironment around, PeerSums sums) {
+        this.around = around;
+        this.sums = sums;
+    }
+
+    CompletionStage<MirrorInput> read(String group, List<Volume> volumes) {
+        return around.runner()
+                .<MirrorInput>blocking(() -> {
+                    List<MirrorState> states = new ArrayList<>();
+                    for (Volume volume : volumes) {
+                        states.add(mirror().state(group, volume, call()));
+                    }
+                    return new MirrorInput.StatesRead(states, System.nanoTime());
+                })
+                .handle((read, e) -> e == null ? read : new MirrorInput.ReadFailed(message(e)));
+    }
+
+    CompletionStage<MirrorInput> run(String group, MirrorTask task) {
+        CompletionStage<MirrorInput> result = task instanceof MirrorTask.Open open
+                ? around.runner().blocking(() -> open(group, open))
+                : around.runner().waiting(() -> {
+                    perform(group, task);
+                    return new MirrorInput.TaskEnded(task, "");
+                });
+        return result.handle((ended, e) -> e == null ? ended : new MirrorInput.TaskEnded(task, message(e)));
+    }
+
+    private MirrorInput open(String group, MirrorTask.Open task) throws HostException {
+        Optional<String> refusal = task.refusal(mirror().state(group, task.volume(), call()));
+        return refusal.isPresent()
+                ? new MirrorInput.TaskEnded(task, refusal.get())
+                : new MirrorInput.TargetOpened(
+                        task,
+                        mirror().openTarget(group, task.volume(), task.request().claim(), false, call()));
+    }
+
+    private void perform(String group, MirrorTask task) throws HostException {
+        Volume volume = task.volume();
+        if (task instanceof MirrorTask.Serve serve) {
+            mirror().holdAfterLinkLoss(group, volume, serve.holdsWrites());
+            mirror().serves(group, volume, call());
+        } else if (task instanceof MirrorTask.Connect connect) {
+            MirrorMessage.TargetOpened opened = connect.opened();
+            mirror().connect(group, volume, opened.claim(), opened.target(), false, replica(opened, volume), call());
+        } else if (task instanceof MirrorTask.Begin begin) {
+            mirror().targetBegins(
+                            group,
+                            volume,
+                            begin.request().claim(),
+                            begin.request().target(),
+                            call());
+        } else if (task instanceof MirrorTask.Confirm confirm) {
+            mirror().targetSynced(group, volume, confirm.claim(), confirm.link(), call());
+        } else if (task instanceof MirrorTask.Close close) {
+            if (close.appliesTo(mirror().state(group, volume, call()))) {
+                mirror().closeTarget(group, volume, false, call());
+            }
+        } else if (task instanceof MirrorTask.Drop drop) {
+            MirrorState state = mirror().state(group, volume, call());
+            if (drop.appliesTo(state) && state.sync() == Sync.BLOCKED) {
+                mirror().distrust(group, volume, call());
+            } else if (drop.appliesTo(state)) {
+                mirror().disconnect(group, volume, call());
+            }
+        } else if (task instanceof MirrorTask.Destroy) {
+            mirror().destroy(group, volume, call());
+        } else {
+            throw new IllegalStateException("no handler for " + task);
+        }
+    }
+
+    private Mirror.OtherSide replica(MirrorMessage.TargetOpened opened, Volume volume) {
+        return new Mirror.OtherSide() {
+            @Override
+            public void begins() throws HostException {
+                askToBegin(opened, volume);
+            }
+
+            @Override
+            public List<Long> sums(long first, int count) throws HostException {
+                return sums.need(opened.from(), opened.group(), volume, first, count);
+            }
+        };
+    }
+
+    private void askToBegin(MirrorMessage.TargetOpened opened, Volume volume) throws HostException {
+        String peer = opened.from();
+        CompletableFuture<Optional<String>> answer = new CompletableFuture<>();
+        begun.put(opened.target(), answer);
+        try {
+            around.peers()
+                    .tell(
+                            peer,
+                            new MirrorMessage.Begins(
+                                    around.self(), opened.group(), volume, opened.claim(), opened.target()));
+            Optional<String> refused = answer.get(BEGIN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            if (refused.isPresent()) {
+                throw new HostException(peer + " refused: " + refused.get());
+            }
+        } catch (TimeoutException | ExecutionException e) {
+            throw new HostException(peer + " did not confirm that its replica may be overwritten", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new HostException("the agent is stopping", e);
+        } finally {
+            begun.remove(opened.target());
+        }
+    }
+
+    void onBegun(MirrorMessage.Begun answer) {
+        Optional.ofNullable(begun.get(answer.target())).ifPresent(waiting -> waiting.complete(answer.refused()));
+    }
+
+    /** The stage's value is the error, or empty. */
+    CompletionStage<String> disconnect(String group, Volume volume) {
+        return around.runner()
+                .blocking(() -> {
+                    mirror().disconnect(group, volume, call());
+                    return "";
+                })
+                .handle((done, e) -> e == null ? done : message(e));
+    }
+
+    void answerSums(MirrorMessage.AskSums request) {
+        around.runner()
+                .blocking(() ->
+                        mirror().sums(request.group(), request.volume(), request.first(), request.count(), call()))
+                .whenComplete((found, e) -> around.peers()
+                        .tell(
+                                request.from(),
+                                new MirrorMessage.Sums(
+                                        around.self(),
+                                        request.group(),
+                                        request.id(),
+                                        e == null ? found : List.of(),
+                                        error(e))));
+    }
+
+    /** Creates or prepares a replica and answers the peer. The stage's value is the error, if any. */
+    CompletionStage<Optional<String>> provision(MirrorMessage request, Volume volume) {
+        return around.runner()
+                .blocking(() -> ReplicaRequests.carryOut(mirror(), around.self(), request))
+                .handle((survey, e) -> {
+                    around.peers()
+                            .tell(
+                                    request.from(),
+                                    new MirrorMessage.ReplicaCreated(
+                                            around.self(),
+                                            request.group(),
+                                            volume.name(),
+                                            error(e),
+                                            e == null ? survey : Optional.empty()));
+                    return error(e);
+                });
+    }
+
+    private Mirror mirror() {
+        return around.host().mirror();
+    }
+
+    private static Call call() {
+        return Call.within(LIMIT);
+    }
+
+    private static Optional<String> error(@Nullable Throwable e) {
+        return Optional.ofNullable(e).map(MirrorTasks::message);
+    }
+
+    private static String message(Throwable e) {
+        return e.getMessage() == null ? e.toString() : e.getMessage();
+    }
+}

@@ -1,0 +1,42 @@
+package sfo.agent.rules.member.replication;
+
+import java.util.List;
+import java.util.Optional;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Target;
+import sfo.protocol.model.Volume;
+import sfo.protocol.peer.MirrorMessage;
+
+/** An input to the replication of one group. */
+public sealed interface MirrorInput {
+    /** Empty if the group was destroyed, or this appliance is no longer a member. */
+    record Assigned(Optional<Assignment> assignment) implements MirrorInput {}
+
+    /** The mirror states in a peer's heartbeat. */
+    record PeerStates(String peer, List<MirrorState> states) implements MirrorInput {}
+
+    record Received(MirrorMessage message) implements MirrorInput {}
+
+    /** Whether an operator has agreed to discard the replicas' diverged writes. */
+    record AcceptLoss(boolean accepted) implements MirrorInput {}
+
+    /** The mirror to a former standby must end. */
+    record Drop(Volume volume, String link) implements MirrorInput {}
+
+    /** A local mirror may have changed. */
+    record Changed() implements MirrorInput {}
+
+    /** Answers {@link MirrorEffect.Read}; {@code nanos} is by the monotonic clock. */
+    record StatesRead(List<MirrorState> states, long nanos) implements MirrorInput {}
+
+    record ReadFailed(String error) implements MirrorInput {}
+
+    /** Answers a {@link MirrorTask.Open} that succeeded. */
+    record TargetOpened(MirrorTask.Open task, Target target) implements MirrorInput {}
+
+    /** Answers every other task; {@code error} is empty if it succeeded. */
+    record TaskEnded(MirrorTask task, String error) implements MirrorInput {}
+
+    /** Sent each second while {@link ReplicationMachine.Result#unsettled} is true. */
+    record Tick() implements MirrorInput {}
+}

@@ -1,0 +1,69 @@
+package sfo.agent.rules.member.replication;
+
+import java.util.Locale;
+import java.util.Optional;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Volume;
+import sfo.protocol.peer.MirrorMessage;
+
+/** Work on one local mirror. A task whose condition depends on the mirror's current state reads that state first. */
+public sealed interface MirrorTask {
+    Volume volume();
+
+    /** Only one task with the same name runs on a volume at a time. */
+    default String name() {
+        return getClass().getSimpleName().toLowerCase(Locale.ROOT);
+    }
+
+    /** Marks the primary as serving, with or without the write hold (ADR 0009). */
+    record Serve(Volume volume, boolean holdsWrites) implements MirrorTask {
+        @Override
+        public String name() {
+            return holdsWrites ? "serve and hold" : "serve";
+        }
+    }
+
+    /** Opens the replica's export. Its contents stay as they are. */
+    record Open(MirrorMessage.OpenTarget request) implements MirrorTask {
+        @Override
+        public Volume volume() {
+            return request.volume();
+        }
+
+        /** Writes that only this replica has are never overwritten without an operator's consent (I4). */
+        public Optional<String> refusal(MirrorState state) {
+            return state.sync() != Sync.SOLO || request.acceptLoss()
+                    ? Optional.empty()
+                    : Optional.of("the replica has writes since "
+                            + state.since().orElseThrow() + " that " + request.from()
+                            + " never received; to discard them, run: sfo undo " + request.group() + " --accept-loss");
+        }
+    }
+
+    /** Connects the primary, sends {@link MirrorMessage.Begins}, and starts the resync when the replica agrees. */
+    record Connect(Volume volume, MirrorMessage.TargetOpened opened) implements MirrorTask {}
+
+    /** Marks the replica as inconsistent, before the resync overwrites it. */
+    record Begin(Volume volume, MirrorMessage.Begins request) implements MirrorTask {}
+
+    /** Marks the replica as up to date, if it is still connected on this link. */
+    record Confirm(Volume volume, Claim claim, String link) implements MirrorTask {}
+
+    /** Closes the replica's export after its primary has continued standalone. */
+    record Close(Volume volume, String link) implements MirrorTask {
+        public boolean appliesTo(MirrorState state) {
+            return state.link().equals(link);
+        }
+    }
+
+    /** Ends the primary's link to a former standby. */
+    record Drop(Volume volume, String link) implements MirrorTask {
+        public boolean appliesTo(MirrorState state) {
+            return state.link().equals(link) && state.sync() != Sync.SOLO;
+        }
+    }
+
+    record Destroy(Volume volume) implements MirrorTask {}
+}

@@ -1,0 +1,18 @@
+package sfo.agent.rules.member.replication;
+
+/** The state of one volume's mirror on the active appliance. */
+public enum PrimaryState {
+    /** The volume is not served here. */
+    INACTIVE,
+    /** An operator has disabled the mirror. */
+    DISABLED,
+    /** There is no link. The standby is asked to open its replica. */
+    STANDALONE,
+    /** The replica is open, and the primary is connecting to it. */
+    CONNECTING,
+    /** The mirror is copying, or waiting for its link to return. */
+    RESYNCING,
+    /** Every write reaches the replica, but the standby has not yet reported that it knows. */
+    UNCONFIRMED,
+    REPLICATING
+}

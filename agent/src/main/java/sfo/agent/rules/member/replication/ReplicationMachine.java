@@ -1,0 +1,378 @@
+package sfo.agent.rules.member.replication;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import sfo.agent.rules.group.ResyncRate;
+import sfo.agent.rules.member.core.Dispatch;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.ResyncProgress;
+import sfo.protocol.model.Target;
+import sfo.protocol.model.Volume;
+import sfo.protocol.peer.MirrorMessage;
+
+/**
+ * Decides both sides of the handshake that starts a mirror (ADR 0002).
+ *
+ * <ol>
+ *   <li>A standalone primary sends {@code OpenTarget}. The standby opens its replica and answers {@code TargetOpened}.
+ *   <li>The primary connects and sends {@code Begins}. The standby marks its replica as inconsistent and answers
+ *       {@code Begun}. Only then does the resync start.
+ *   <li>When every write reaches the replica, the primary sends {@code Synced} until the standby's heartbeat confirms it.
+ * </ol>
+ *
+ * <p>The standby accepts these messages only under the claim that it has stored (I1). Any of them may be lost or repeated.
+ */
+public final class ReplicationMachine {
+    /** @param unsettled whether a mirror of the active appliance still needs attention */
+    public record Result(ReplicationMemory memory, List<MirrorEffect> effects, boolean unsettled) {}
+
+    private static final BiConsumer<ReplicationMachine, MirrorInput> INPUTS = new Dispatch<
+                    MirrorInput, ReplicationMachine>(MirrorInput.class)
+            .on(MirrorInput.Assigned.class, (m, in) -> m.onAssigned(in.assignment()))
+            .on(MirrorInput.PeerStates.class, (m, in) -> m.peers.put(in.peer(), in.states()))
+            .on(MirrorInput.Received.class, (m, in) -> m.onMessage(in.message()))
+            .on(MirrorInput.AcceptLoss.class, (m, in) -> m.lossAccepted = in.accepted())
+            .on(MirrorInput.Drop.class, (m, in) -> m.run(new MirrorTask.Drop(in.volume(), in.link())))
+            .on(MirrorInput.Changed.class, (m, in) -> m.read())
+            .on(MirrorInput.StatesRead.class, ReplicationMachine::onStatesRead)
+            .on(MirrorInput.ReadFailed.class, (m, in) -> m.onReadFailed(in.error()))
+            .on(MirrorInput.TargetOpened.class, (m, in) -> m.onOpened(in.task(), in.target()))
+            .on(MirrorInput.TaskEnded.class, (m, in) -> m.onTaskEnded(in.task(), in.error()))
+            .on(MirrorInput.Tick.class, (m, in) -> m.onTick())
+            .complete();
+
+    private static final BiConsumer<ReplicationMachine, MirrorMessage> MESSAGES = new Dispatch<
+                    MirrorMessage, ReplicationMachine>(MirrorMessage.class)
+            .on(MirrorMessage.OpenTarget.class, ReplicationMachine::onOpenTarget)
+            .on(MirrorMessage.TargetOpened.class, ReplicationMachine::onTargetOpened)
+            .on(
+                    MirrorMessage.TargetRefused.class,
+                    (m, it) -> m.obstacle(it.volume(), it.from() + " refused: " + it.why()))
+            .on(MirrorMessage.Begins.class, (m, it) -> m.runUnder(it.claim(), new MirrorTask.Begin(it.volume(), it)))
+            .on(
+                    MirrorMessage.Synced.class,
+                    (m, it) -> m.runUnder(it.claim(), new MirrorTask.Confirm(it.volume(), it.claim(), it.link())))
+            .on(
+                    MirrorMessage.WentSolo.class,
+                    (m, it) -> m.runUnder(it.claim(), new MirrorTask.Close(it.volume(), it.link())))
+            .on(MirrorMessage.DestroyReplica.class, (m, it) -> m.onDestroy(it.volume()))
+            // The running Connect task receives these.
+            .ignore(MirrorMessage.Begun.class)
+            .ignore(MirrorMessage.AskSums.class)
+            .ignore(MirrorMessage.Sums.class)
+            // These belong to the creation and growth of volumes.
+            .ignore(MirrorMessage.CreateReplica.class)
+            .ignore(MirrorMessage.PrepareReplica.class)
+            .ignore(MirrorMessage.ReplicaCreated.class)
+            .ignore(MirrorMessage.ResizeReplica.class)
+            .ignore(MirrorMessage.ReplicaResized.class)
+            .complete();
+
+    private final String self;
+    private final String group;
+    private final List<MirrorEffect> effects = new ArrayList<>();
+    private final Map<String, List<MirrorState>> peers;
+    private final Set<String> running;
+    private final Map<String, String> obstacles;
+    private final Map<String, ResyncRate> rates;
+    private Optional<Assignment> assignment;
+    private Optional<List<MirrorState>> states;
+    private boolean lossAccepted;
+    private ReplicationMemory.Reading reading;
+
+    private ReplicationMachine(String self, String group, ReplicationMemory memory) {
+        this.self = self;
+        this.group = group;
+        this.assignment = memory.assignment();
+        this.states = memory.states();
+        this.peers = new HashMap<>(memory.peers());
+        this.lossAccepted = memory.lossAccepted();
+        this.reading = memory.reading();
+        this.running = new HashSet<>(memory.running());
+        this.obstacles = new HashMap<>(memory.obstacles());
+        this.rates = new HashMap<>(memory.rates());
+    }
+
+    public static Result on(String self, String group, ReplicationMemory memory, MirrorInput input) {
+        ReplicationMachine machine = new ReplicationMachine(self, group, memory);
+        INPUTS.accept(machine, input);
+        ReplicationMemory next = machine.memory();
+        boolean unsettled = machine.isActive()
+                && machine.mirrors().stream()
+                        .anyMatch(it -> it.sync() != Sync.REPLICATING
+                                || !next.unconfirmed(self, it).isEmpty());
+        return new Result(next, List.copyOf(machine.effects), unsettled);
+    }
+
+    private ReplicationMemory memory() {
+        return new ReplicationMemory(
+                assignment,
+                states,
+                Map.copyOf(peers),
+                lossAccepted,
+                reading,
+                Set.copyOf(running),
+                Map.copyOf(obstacles),
+                Map.copyOf(rates));
+    }
+
+    private void onMessage(MirrorMessage message) {
+        MESSAGES.accept(this, message);
+    }
+
+    private void onAssigned(Optional<Assignment> next) {
+        boolean newClaim =
+                assignment.isPresent() && !assignment.map(Assignment::claim).equals(next.map(Assignment::claim));
+        assignment = next;
+        if (!isActive() || newClaim) {
+            lossAccepted = false; // The consent was for one undo.
+        }
+        if (isActive()) {
+            GroupDefinition definition = next.orElseThrow().group();
+            definition
+                    .volumes()
+                    .forEach(volume -> run(new MirrorTask.Serve(
+                            volume, definition.autoFailover().isPresent())));
+        }
+        read();
+    }
+
+    // The primary
+
+    private void onTick() {
+        if (isActive() && !areAllReplicating()) {
+            read();
+        } else {
+            advance();
+        }
+    }
+
+    private void advance() {
+        ReplicationMemory memory = memory();
+        for (MirrorState mirror : mirrors()) {
+            switch (memory.stateOf(self, mirror)) {
+                case STANDALONE ->
+                    sendToStandby(
+                            mirror,
+                            (volume, claim) -> new MirrorMessage.OpenTarget(self, group, volume, claim, lossAccepted));
+                case UNCONFIRMED -> {
+                    Assignment active = assignment.orElseThrow();
+                    Volume volume = active.group().volume(mirror.volume()).orElseThrow();
+                    MirrorMessage synced = new MirrorMessage.Synced(self, group, volume, active.claim(), mirror.link());
+                    memory.unconfirmed(self, mirror).forEach(peer -> send(peer, synced));
+                }
+                case INACTIVE, DISABLED, CONNECTING, RESYNCING, REPLICATING -> {}
+            }
+        }
+    }
+
+    /** A late answer from a former standby, or under a former claim, is ignored. */
+    private void onTargetOpened(MirrorMessage.TargetOpened opened) {
+        String name = opened.target().volume();
+        boolean standalone = mirrors().stream().anyMatch(it -> it.volume().equals(name) && it.sync() == Sync.SOLO);
+        assignment
+                .filter(it -> it.active() && standalone && it.claim().equals(opened.claim()))
+                .flatMap(it -> it.group()
+                        .volume(name)
+                        .filter(volume -> it.group().peersOf(self, volume).contains(opened.from())))
+                .ifPresent(volume -> run(new MirrorTask.Connect(volume, opened)));
+    }
+
+    private void sendToStandby(MirrorState mirror, BiFunction<Volume, Claim, MirrorMessage> message) {
+        Assignment known = assignment.orElseThrow();
+        known.group()
+                .volume(mirror.volume())
+                .ifPresent(volume -> known.group()
+                        .peersOf(self, volume)
+                        .forEach(peer -> send(peer, message.apply(volume, known.claim()))));
+    }
+
+    // The standby
+
+    private boolean isStandbyUnder(Claim claim) {
+        return assignment.filter(it -> !it.active() && it.claim().equals(claim)).isPresent();
+    }
+
+    private void runUnder(Claim claim, MirrorTask task) {
+        if (isStandbyUnder(claim)) {
+            run(task);
+        }
+    }
+
+    private void onOpenTarget(MirrorMessage.OpenTarget request) {
+        if (assignment.isEmpty()) {
+            refuse(request, "group " + group + " is not known yet on " + self);
+        } else if (!isStandbyUnder(request.claim())) {
+            refuse(
+                    request,
+                    "the claim known on " + self + " is "
+                            + assignment.get().claim().tag() + (isActive() ? ", and that appliance is active" : ""));
+        } else if (assignment
+                .get()
+                .group()
+                .volume(request.volume().name())
+                .filter(known -> known.bytes() < request.volume().bytes())
+                .isPresent()) {
+            refuse(request, self + " has not stored the volume's new size yet");
+        } else {
+            run(new MirrorTask.Open(request));
+        }
+    }
+
+    private void refuse(MirrorMessage.OpenTarget request, String why) {
+        send(
+                request.from(),
+                new MirrorMessage.TargetRefused(self, group, request.volume().name(), request.claim(), why));
+    }
+
+    private void onOpened(MirrorTask.Open task, Target target) {
+        running.remove(key(task));
+        send(
+                task.request().from(),
+                new MirrorMessage.TargetOpened(self, group, task.request().claim(), target));
+        read();
+    }
+
+    private void onDestroy(Volume volume) {
+        if (!isActive()) {
+            run(new MirrorTask.Destroy(volume));
+        }
+    }
+
+    // Tasks
+
+    private void run(MirrorTask task) {
+        if (running.add(key(task))) {
+            effects.add(new MirrorEffect.Run(task));
+        }
+    }
+
+    private void onTaskEnded(MirrorTask task, String error) {
+        running.remove(key(task));
+        if (task instanceof MirrorTask.Open open) {
+            refuse(open.request(), error);
+        } else if (task instanceof MirrorTask.Begin begin) {
+            Optional<String> refusal = Optional.of(error).filter(text -> !text.isEmpty());
+            send(
+                    begin.request().from(),
+                    new MirrorMessage.Begun(self, group, begin.request().target(), refusal));
+        } else if (!error.isEmpty()) {
+            obstacle(task.volume().name(), "operation \"" + task.name() + "\" failed: " + error);
+        }
+        read();
+    }
+
+    private static String key(MirrorTask task) {
+        return ReplicationMemory.key(task.name(), task.volume().name());
+    }
+
+    private void obstacle(String volume, String why) {
+        if (!why.equals(obstacles.put(volume, why))) {
+            effects.add(new MirrorEffect.Warn("mirror of " + group + "/" + volume + ": " + why));
+        }
+    }
+
+    // The local states
+
+    private void read() {
+        if (reading != ReplicationMemory.Reading.IDLE) {
+            reading = ReplicationMemory.Reading.OUTDATED;
+        } else if (assignment.isPresent()) {
+            reading = ReplicationMemory.Reading.RUNNING;
+            effects.add(new MirrorEffect.Read(assignment.get().group().volumes()));
+        }
+    }
+
+    private void endRead() {
+        boolean outdated = reading == ReplicationMemory.Reading.OUTDATED;
+        reading = ReplicationMemory.Reading.IDLE;
+        if (outdated) {
+            read();
+        }
+    }
+
+    private void onReadFailed(String error) {
+        effects.add(new MirrorEffect.Warn("cannot read the mirror states of group " + group + ": " + error));
+        endRead();
+    }
+
+    private void onStatesRead(MirrorInput.StatesRead read) {
+        List<MirrorState> before = mirrors();
+        List<MirrorState> now = read.states().stream()
+                .map(it -> withRate(withObstacle(it), read.nanos()))
+                .toList();
+        boolean changed = !states.equals(Optional.of(now));
+        states = Optional.of(now);
+        if (areAllReplicating()) {
+            lossAccepted = false; // A later divergence needs new consent.
+        }
+        if (changed && assignment.isPresent()) {
+            effects.add(new MirrorEffect.Publish(now));
+            now.stream()
+                    .filter(it -> isStandalone(it)
+                            && before.stream()
+                                    .anyMatch(
+                                            old -> old.volume().equals(it.volume()) && old.sync() == Sync.REPLICATING))
+                    .forEach(it -> sendToStandby(
+                            it, (volume, claim) -> new MirrorMessage.WentSolo(self, group, volume, claim, it.link())));
+        }
+        advance();
+        endRead();
+    }
+
+    /** Adds why a mirror does not start to the state that shows that it has not. */
+    private MirrorState withObstacle(MirrorState mirror) {
+        String volume = mirror.volume();
+        if (!isStandalone(mirror)) {
+            obstacles.remove(volume);
+        }
+        boolean disabled = mirror.sync() == Sync.SOLO
+                && assignment.filter(it -> it.unmirrored().contains(volume)).isPresent();
+        String why = disabled
+                ? "mirroring was disabled by an operator; to enable it, run: sfo cdp enable " + group + "/" + volume
+                : obstacles.getOrDefault(volume, "");
+        return why.isEmpty() ? mirror : mirror.explainedToo(why);
+    }
+
+    private MirrorState withRate(MirrorState mirror, long nanos) {
+        if (mirror.resync().isEmpty()) {
+            rates.remove(mirror.volume());
+            return mirror;
+        }
+        ResyncProgress progress = mirror.resync().get();
+        ResyncRate rate = rates.getOrDefault(mirror.volume(), ResyncRate.NONE).after(progress, nanos);
+        rates.put(mirror.volume(), rate);
+        return mirror.withResync(Optional.of(progress.withRate(rate.bytesPerSecond())));
+    }
+
+    private static boolean isStandalone(MirrorState mirror) {
+        return mirror.role() == Role.PRIMARY && mirror.sync() == Sync.SOLO;
+    }
+
+    private boolean areAllReplicating() {
+        return mirrors().stream().allMatch(mirror -> mirror.sync() == Sync.REPLICATING);
+    }
+
+    private List<MirrorState> mirrors() {
+        return states.orElse(List.of());
+    }
+
+    private boolean isActive() {
+        return assignment.filter(Assignment::active).isPresent();
+    }
+
+    private void send(String to, MirrorMessage message) {
+        effects.add(new MirrorEffect.Send(to, message));
+    }
+}

@@ -1,0 +1,176 @@
+package sfo.agent.rules.member.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import sfo.agent.rules.Sample;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Target;
+import sfo.protocol.model.Volume;
+import sfo.protocol.peer.MirrorMessage;
+
+/** The handshake between a, which is active, and its standby b. */
+class ReplicationMachineTest {
+    private static final GroupDefinition GROUP = Sample.group();
+    private static final Volume TANK = GROUP.volumes().get(0);
+    private static final Claim CLAIM = Sample.claim(2, "a");
+    private static final Claim OLDER = Sample.claim(1, "a");
+    private static final Target TARGET = new Target("tank", "10.78.0.12", 10_900, "export");
+
+    private static final class Agent {
+        private final String self;
+        private ReplicationMachine.Result last =
+                new ReplicationMachine.Result(ReplicationMemory.EMPTY, List.of(), false);
+
+        Agent(String self, Role role, Sync sync, String... unmirrored) {
+            this.self = self;
+            on(new MirrorInput.Assigned(
+                    Optional.of(new Assignment(GROUP, CLAIM, self.equals("a"), Set.of(unmirrored)))));
+            reads(role, sync);
+        }
+
+        Agent on(MirrorInput input) {
+            last = ReplicationMachine.on(self, "files", last.memory(), input);
+            return this;
+        }
+
+        Agent reads(Role role, Sync sync) {
+            return on(new MirrorInput.StatesRead(List.of(state(role, sync)), 0));
+        }
+
+        Agent receives(MirrorMessage message) {
+            return on(new MirrorInput.Received(message));
+        }
+
+        <E extends MirrorEffect> Stream<E> effects(Class<E> type) {
+            return last.effects().stream().filter(type::isInstance).map(type::cast);
+        }
+
+        List<MirrorMessage> sent() {
+            return effects(MirrorEffect.Send.class)
+                    .map(MirrorEffect.Send::message)
+                    .toList();
+        }
+
+        List<MirrorTask> tasks() {
+            return effects(MirrorEffect.Run.class).map(MirrorEffect.Run::task).toList();
+        }
+    }
+
+    private static MirrorState state(Role role, Sync sync) {
+        return new MirrorState("files", "tank", role, CLAIM, sync, Optional.of(Sample.NOON), 0, "link", "");
+    }
+
+    private static MirrorMessage.OpenTarget open(Claim claim, boolean acceptLoss) {
+        return new MirrorMessage.OpenTarget("a", "files", TANK, claim, acceptLoss);
+    }
+
+    @Test
+    void standalonePrimaryAsksUntilItConnects() {
+        Agent a = new Agent("a", Role.PRIMARY, Sync.SOLO);
+        assertThat(a.sent()).containsExactly(open(CLAIM, false));
+        assertThat(a.last.unsettled()).isTrue();
+
+        var opened = new MirrorMessage.TargetOpened("b", "files", CLAIM, TARGET);
+        assertThat(a.receives(opened).tasks()).containsExactly(new MirrorTask.Connect(TANK, opened));
+        assertThat(a.receives(opened).tasks()).as("a duplicate").isEmpty();
+        assertThat(a.reads(Role.PRIMARY, Sync.SOLO).sent()).isEmpty();
+    }
+
+    @Test
+    void ignoresATargetOfAnotherClaimOrAppliance() {
+        Agent a = new Agent("a", Role.PRIMARY, Sync.SOLO);
+
+        assertThat(a.receives(new MirrorMessage.TargetOpened("b", "files", OLDER, TARGET))
+                        .tasks())
+                .isEmpty();
+        assertThat(a.receives(new MirrorMessage.TargetOpened("c", "files", CLAIM, TARGET))
+                        .tasks())
+                .isEmpty();
+    }
+
+    @Test
+    void leavesADisabledMirrorAlone() {
+        assertThat(new Agent("a", Role.PRIMARY, Sync.SOLO, "tank").sent()).isEmpty();
+    }
+
+    @Test
+    void confirmsOnlyAfterTheResyncAndUntilTheStandbyReportsIt() {
+        Agent a = new Agent("a", Role.PRIMARY, Sync.SYNCING);
+        assertThat(a.sent()).isEmpty();
+
+        MirrorMessage synced = new MirrorMessage.Synced("a", "files", TANK, CLAIM, "link");
+        assertThat(a.reads(Role.PRIMARY, Sync.REPLICATING).sent()).containsExactly(synced);
+        assertThat(a.on(new MirrorInput.Tick()).sent()).containsExactly(synced);
+
+        a.on(new MirrorInput.PeerStates("b", List.of(state(Role.SECONDARY, Sync.REPLICATING))));
+        assertThat(a.last.unsettled()).isFalse();
+        assertThat(a.on(new MirrorInput.Tick()).sent()).isEmpty();
+    }
+
+    @Test
+    void consentToDiscardEndsWhenTheMirrorWorks() {
+        Agent a = new Agent("a", Role.PRIMARY, Sync.SOLO).on(new MirrorInput.AcceptLoss(true));
+        assertThat(a.reads(Role.PRIMARY, Sync.SOLO).sent()).containsExactly(open(CLAIM, true));
+
+        assertThat(a.reads(Role.PRIMARY, Sync.REPLICATING)
+                        .reads(Role.PRIMARY, Sync.SOLO)
+                        .sent())
+                .containsExactly(new MirrorMessage.WentSolo("a", "files", TANK, CLAIM, "link"), open(CLAIM, false));
+    }
+
+    @Test
+    void standbyActsOnlyUnderItsStoredClaim() {
+        Agent b = new Agent("b", Role.IDLE, Sync.LOST);
+
+        assertThat(b.receives(open(OLDER, false)).sent())
+                .singleElement()
+                .isInstanceOf(MirrorMessage.TargetRefused.class);
+        assertThat(b.tasks()).isEmpty();
+        assertThat(b.receives(new MirrorMessage.Begins("a", "files", TANK, OLDER, TARGET))
+                        .tasks())
+                .isEmpty();
+        assertThat(b.receives(new MirrorMessage.Synced("a", "files", TANK, OLDER, "link"))
+                        .tasks())
+                .isEmpty();
+        assertThat(b.receives(open(CLAIM, false)).tasks()).containsExactly(new MirrorTask.Open(open(CLAIM, false)));
+    }
+
+    @Test
+    void standbyAnswersBeginsOnlyAfterMarkingItsReplica() {
+        Agent b = new Agent("b", Role.SECONDARY, Sync.LOST)
+                .receives(new MirrorMessage.Begins("a", "files", TANK, CLAIM, TARGET));
+        assertThat(b.sent()).isEmpty();
+
+        assertThat(b.on(new MirrorInput.TaskEnded(b.tasks().get(0), "")).sent())
+                .containsExactly(new MirrorMessage.Begun("b", "files", TARGET, Optional.empty()));
+    }
+
+    @Test
+    void divergedReplicaOpensOnlyWithConsent() {
+        MirrorState diverged = state(Role.IDLE, Sync.SOLO);
+
+        assertThat(new MirrorTask.Open(open(CLAIM, false)).refusal(diverged)).isPresent();
+        assertThat(new MirrorTask.Open(open(CLAIM, true)).refusal(diverged)).isEmpty();
+    }
+
+    @Test
+    void readsAgainAfterAChangeDuringARead() {
+        Agent b = new Agent("b", Role.SECONDARY, Sync.REPLICATING).on(new MirrorInput.Changed());
+        assertThat(b.on(new MirrorInput.Changed()).effects(MirrorEffect.Read.class))
+                .isEmpty();
+
+        assertThat(b.reads(Role.SECONDARY, Sync.REPLICATING).effects(MirrorEffect.Read.class))
+                .hasSize(1);
+        assertThat(b.reads(Role.SECONDARY, Sync.LOST).effects(MirrorEffect.Read.class))
+                .isEmpty();
+    }
+}
