@@ -45,6 +45,7 @@ final class Replication {
     private final World world;
     private ReplicationMemory memory = ReplicationMemory.EMPTY;
     private boolean unsettled;
+    private int attempts;
     private Optional<MirrorState> noticed = Optional.empty();
     private Optional<MirrorTask.Connect> connecting = Optional.empty();
 
@@ -133,9 +134,9 @@ final class Replication {
         send(
                 opened.from(),
                 new MirrorMessage.Begins(part.name, opened.group(), task.volume(), opened.claim(), opened.target()));
-        Optional<MirrorTask.Connect> attempt = connecting;
+        int attempt = ++attempts;
         part.node.later(BEGIN_TIMEOUT, () -> {
-            if (connecting == attempt) {
+            if (attempt == attempts && connecting.isPresent()) {
                 connected(task, Optional.of("no answer"));
             }
         });
