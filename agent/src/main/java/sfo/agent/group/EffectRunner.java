@@ -197,7 +197,7 @@ final class EffectRunner {
                         a.offer(), error == null ? targets : List.of(), error == null ? "" : message(error))));
     }
 
-    /** Only a mirror that ended in order left both sides equal; one that a power cut ended did not. */
+    /** Only a mirror that stopped cleanly has left both replicas equal (I4). */
     private void needEqual(Volume volume, Claim offer) throws HostException {
         MirrorState is = around.host().mirror().state(me.group(), volume, Call.within(LIMIT));
         if (is.sync() != MirrorState.Sync.CLEAN && !is.claim().equals(offer)) {
@@ -233,7 +233,7 @@ final class EffectRunner {
                 });
     }
 
-    /** One that is late only makes the lease end as it would have. */
+    /** A late renewal is safe: the lease then ends at its earlier time. */
     private void passUntil(MemberEffect.PassUntil a) {
         around.runner()
                 .blocking(() -> {

@@ -20,13 +20,13 @@ import sfo.protocol.peer.Hello;
 public final class GroupRules {
     private GroupRules() {}
 
-    /** How an appliance stands to a group. */
+    /** An appliance's role in a group. */
     public enum Standing {
-        /** it serves: its saga ended well in this boot, and it knows of no higher claim */
+        /** It serves the group since this boot, and knows no higher claim. */
         HOLDS,
-        /** its claim is the highest that it knows, but it booted since: it serves nothing until it is confirmed */
+        /** It owns the highest known claim, but serves nothing until the voters confirm it (I7). */
         UNCONFIRMED,
-        /** it serves although another one holds the group: to be released at once */
+        /** It still serves although another appliance owns the claim, and must release the group at once (I1). */
         SUPERSEDED,
         STANDS_BY
     }
@@ -37,7 +37,7 @@ public final class GroupRules {
         if (serves) {
             return named ? Standing.HOLDS : Standing.SUPERSEDED;
         }
-        // a claim lower than the one that the group was defined under is of one that was destroyed
+        // A claim below the definition's generation belongs to a destroyed group with the same name.
         boolean current = state.definition()
                 .filter(d -> d.generation() > state.claim().generation())
                 .isEmpty();
@@ -45,8 +45,8 @@ public final class GroupRules {
     }
 
     /**
-     * What a config backup of this appliance says of the group. Whoever is named by the claim holds it, also while it waits
-     * after a boot or fails to serve: then the others take over from it, by its newest backup.
+     * The definition for this appliance's config backup. The owner of the claim backs the group up even while it does
+     * not serve, because a failover from it uses its newest backup.
      */
     public static Optional<GroupDefinition> held(GroupState state, String self) {
         return state.definition()
@@ -56,38 +56,34 @@ public final class GroupRules {
     }
 
     public sealed interface Conclusion {
-        /** A higher claim is known now: store it. */
+        /** Store this higher claim. */
         record Adopt(Claim claim) implements Conclusion {}
 
-        /** Another claim of the same generation: an operator has to resolve it; nothing is released. */
+        /** Two claims have the same generation. An operator must resolve that; nothing is released. */
         record Conflict(Claim other) implements Conclusion {}
 
-        /** Serve nothing of the group any more: {@code claim} is higher. */
+        /** Release the group, because {@code claim} is higher. */
         record Release(Claim claim) implements Conclusion {}
 
-        /**
-         * A majority, of this very moment, knows of no higher claim than ours, and the peer serves nothing: serve again.
-         */
+        /** A majority currently knows no higher claim, and the peer serves nothing: resume (I7). */
         record Confirmed() implements Conclusion {}
 
         record AskDefinition() implements Conclusion {}
 
         record SendDefinition() implements Conclusion {}
 
-        /** The appliance that was permitted to serve does so: commit. */
+        /** The receiver of the permit serves the group: commit the handover. */
         record PermitUsed() implements Conclusion {}
 
-        /** The appliance that was permitted to serve has given the claim back: it never opens under that permit. */
+        /** The receiver has returned the claim, and will never open under that permit. */
         record PermitUnused() implements Conclusion {}
     }
 
     /**
      * What follows from a peer's heartbeat.
      *
-     * @param permit the claim of a permit that this appliance gave and whose outcome it waits for, else NONE
-     * @param agreed how many voters, this one among them, are known to share the highest claim at this very moment: an
-     *     older heartbeat confirms nothing, for another one may have claimed since; see {@link #agreeing}. None while one
-     *     of them has writes of its own
+     * @param permit the claim of a permit that this appliance granted and whose outcome is open, or NONE
+     * @param agreed how many voters, including this one, confirm the highest claim in a fresh heartbeat
      */
     public static List<Conclusion> onBeat(
             GroupState state, String self, String boot, Claim permit, Beat beat, long agreed) {
@@ -111,7 +107,7 @@ public final class GroupRules {
         if (permitted
                 && beat.claim().compareTo(permit) > 0
                 && beat.claim().appliance().equals(self)
-                // it may have opened, and be on its way to release
+                // Otherwise it may have opened and still be releasing.
                 && beat.standingBy()) {
             all.add(new Conclusion.PermitUnused());
         }
@@ -128,9 +124,9 @@ public final class GroupRules {
                 && state.openOperation().isEmpty()
                 && !(state.servingSaga().isPresent() && state.servingBoot().equals(boot))
                 && beat.claim().equals(highest)
-                // what it knows of the group, and we do not, is to be served, too
+                // A newer definition must be fetched first.
                 && beat.definitionVersion() <= state.version()
-                // it may know the claim, and still be on its way to release what it served
+                // The peer may know the claim and still be releasing the group.
                 && beat.standingBy()
                 && !beat.abstains()
                 && toldOfEveryVolume(state, beat)
@@ -140,7 +136,7 @@ public final class GroupRules {
         return all;
     }
 
-    /** An agent that has just started has not looked at its volumes yet; a witness has none. */
+    /** An agent that has just started has not read its volumes yet. A witness has none. */
     private static boolean toldOfEveryVolume(GroupState state, Beat beat) {
         return state.definition().stream()
                 .flatMap(d -> d.volumes().stream())
@@ -149,20 +145,20 @@ public final class GroupRules {
                         beat.mirrors().stream().anyMatch(m -> m.volume().equals(volume.name())));
     }
 
-    /** What it wrote alone nobody serves by himself without: it may have held the group after the claim that it knows now. */
+    /** Whether the peer has no diverged writes. If it has some, the group is not resumed without an operator (I4). */
     public static boolean hasNothingAlone(Beat beat) {
         return beat.mirrors().stream().noneMatch(m -> m.sync() == Sync.SOLO);
     }
 
-    /** The id of the claim that an undo offers to {@code to}: the same after a restart, since mirrors may know it. */
+    /** The id of the claim offered to {@code to}. It is the same after a restart, because mirrors may have recorded it. */
     public static String offerId(String saga, String to) {
         return UUID.nameUUIDFromBytes((saga + "/" + to).getBytes(StandardCharsets.UTF_8))
                 .toString();
     }
 
     /**
-     * Whether {@code claim} is the one that this appliance's own undo, still open, has offered. It is not known for a claim
-     * before the outcome is: said back to the receiver, it would look like a confirmation.
+     * Whether the open handover of this appliance offered the claim. It must not be stored before the outcome is known:
+     * repeated in a heartbeat, it would look like a confirmation to the receiver.
      */
     public static boolean isOwnOffer(GroupState state, Claim claim) {
         return state.openOperation()
@@ -171,10 +167,10 @@ public final class GroupRules {
     }
 
     /**
-     * The claim after a hand-over that came to nothing: higher than the offer, and than the one by which the receiver may
-     * have given the offer back. The same each time that it is asked for, since others may have agreed to it before.
+     * The claim after a failed handover. It is above the offer, and above the claim with which the receiver may have
+     * returned it. It is the same each time, because voters may already have granted it.
      *
-     * @param saga that made the offer
+     * @param saga the saga that made the offer
      */
     public static Claim takenBack(GroupState state, Claim offer, String self, String saga) {
         long back = offer.generation() + 1;
@@ -193,11 +189,10 @@ public final class GroupRules {
     }
 
     /**
-     * Why a group with a disk that all reach is not served on an operator's bare word while others are silent.
+     * Why a group with a shared disk is not resumed while a member is silent, unless the operator gives a reason.
      *
      * @param others the other members
-     * @param said those of them that answered
-     * @param reason the operator's, in words
+     * @param said those that answered
      */
     public static Optional<Reason> unguarded(
             GroupDefinition group, List<String> others, Set<String> said, String reason) {
@@ -213,9 +208,9 @@ public final class GroupRules {
     }
 
     /**
-     * Why {@code self} must not serve under {@code mine} though an operator says so.
+     * Why an operator may not resume under {@code mine}.
      *
-     * @param said by member, what it answered of this group a moment ago
+     * @param said by member, its answer about this group
      */
     public static List<Reason> againstResume(Claim mine, Map<String, Hello.GroupClaim> said) {
         List<Reason> reasons = new ArrayList<>();
@@ -233,11 +228,11 @@ public final class GroupRules {
         return reasons;
     }
 
-    /** How many who vote have to share a claim before its holder serves again by itself. */
+    /** How many voters must confirm a claim before its owner resumes automatically. */
     private static int confirming(GroupState state) {
         return state.definition().stream()
                 .flatMap(d -> d.electorates().stream()
-                        // one who says nothing may have the disk mounted, by a claim that nobody here knows
+                        // A silent member may have a shared disk mounted under a claim that is not known here.
                         .map(voters -> d.sharedVolume().isPresent() ? voters.size() : majority(voters.size())))
                 .mapToInt(Integer::intValue)
                 .max()
@@ -248,22 +243,22 @@ public final class GroupRules {
         return voters / 2 + 1;
     }
 
-    /** How many are of one mind; none while the voters change, unless that is a majority of the former and of the new ones. */
+    /** The number of these voters if they are a majority, otherwise 0. */
     public static long agreeing(GroupDefinition group, Set<String> those) {
         return isMajority(group, those) ? those.size() : 0;
     }
 
-    /** Whether those are a majority of all voters; while they change, of the former and of the new ones. */
+    /** Whether these are a majority. While the voters change, they must be one of both the old and the new voters. */
     public static boolean isMajority(GroupDefinition group, Set<String> those) {
         return group.electorates().stream().allMatch(voters -> among(voters, those) >= majority(voters.size()));
     }
 
-    /** How many acknowledgements, our own among them, make a claim valid: one of a pair, else a majority of all voters. */
+    /** How many votes, including the candidate's, make a claim valid: one in a pair, otherwise a majority. */
     public static int needed(int voters) {
         return voters <= 2 ? 1 : majority(voters);
     }
 
-    /** Whether the acknowledgements of those make a claim valid; while the voters change, for the former and for the new ones. */
+    /** Whether these votes make a claim valid. While the voters change, they must do so under both settings. */
     public static boolean suffice(GroupDefinition group, Set<String> those) {
         return group.electorates().stream().allMatch(voters -> among(voters, those) >= needed(voters.size()));
     }

@@ -24,12 +24,11 @@ public final class LeaseRules {
     private LeaseRules() {}
 
     /**
-     * When the holder last sent a heartbeat that a majority of the voters, itself among them, is known to have heard, and
-     * to have answered while they knew of no other claim; by the monotonic clock; empty if there is none. While the voters
-     * change it takes a majority of the former and of the new ones.
+     * When the active appliance sent the last heartbeat that a majority has acknowledged under its claim, by the monotonic
+     * clock. While the voters change, that takes a majority of both the old and the new voters.
      *
-     * @param incarnation of the holder's agent: marks of another run prove nothing
-     * @param beats the others' last ones
+     * @param incarnation that of the active appliance's agent; marks of an earlier run prove nothing
+     * @param beats the other voters' last heartbeats
      */
     public static OptionalLong confirmed(
             GroupDefinition group, String self, Claim claim, String incarnation, Collection<Beat> beats) {
@@ -58,12 +57,12 @@ public final class LeaseRules {
         return sent.size() < others ? OptionalLong.empty() : OptionalLong.of(sent.get(others - 1));
     }
 
-    /** By which a holder passes frames: while terms change the shorter one, which keeps both. */
+    /** The lease that the active appliance uses. While the settings change, the shorter one satisfies both. */
     public static Optional<Lease> shortest(GroupDefinition group) {
         return leases(group).min(Comparator.comparingInt(Lease::seconds));
     }
 
-    /** For which the others wait: while terms change the longer one. */
+    /** The lease that the voters wait for. While the settings change, it is the longer one. */
     public static Optional<Lease> longest(GroupDefinition group) {
         return leases(group).max(Comparator.comparingInt(Lease::seconds));
     }
@@ -72,7 +71,7 @@ public final class LeaseRules {
         return group.agreed().stream().flatMap(terms -> terms.lease().stream());
     }
 
-    /** Whether a holder that nobody confirms stops, whichever of the terms it knows: what those who wait rely on. */
+    /** Whether an unconfirmed active appliance stops under both the old and the new settings. */
     public static boolean binds(GroupDefinition group) {
         return group.agreed().stream().allMatch(terms -> terms.lease().isPresent());
     }
@@ -82,15 +81,15 @@ public final class LeaseRules {
         return Duration.ofSeconds(lease.seconds());
     }
 
-    /** How long after the holder's last heartbeat a voter waits: clocks drift, and a kernel's timer is not exact. */
+    /** How long a voter waits after the active appliance's last heartbeat. */
     public static Duration waits(Lease lease) {
         return Timings.leaseWait(lasts(lease));
     }
 
     /**
-     * What a voter still has to wait before it may claim, or acknowledge another's claim; zero without a lease.
+     * How long a voter must still wait before it may claim or vote; zero without a lease.
      *
-     * @param silentSince when a holder was last heard, or this agent was started: it may have confirmed just before
+     * @param silentSince when the active appliance was last heard, or when this agent started
      */
     public static Duration left(Optional<Lease> lease, long silentSince, long nanos) {
         return lease.map(LeaseRules::waits)
@@ -99,7 +98,7 @@ public final class LeaseRules {
                 .orElse(Duration.ZERO);
     }
 
-    /** Whether it is known here that the holder stops when it is no longer confirmed. */
+    /** Whether the claim's owner is known to stop when it is no longer confirmed. */
     public static boolean isBound(GroupState state) {
         return state.leased().equals(state.claim());
     }

@@ -216,8 +216,8 @@ public final class ReadinessRules {
     }
 
     /**
-     * Lost with its primary is in sync, and so is one that was equal at an orderly end if nobody served after it. That takes
-     * proof: a primary of which nothing was heard may have lived on, alone or beside a replica that was cut off itself.
+     * A replica is up to date if its primary stopped when replication did, or if nothing was served after a clean stop. That
+     * needs proof: a silent primary may have continued standalone (ADR 0006).
      */
     private static List<Reason> lost(Input in, Volume volume, MirrorState state, String check) {
         boolean saidAlone = in.said().stream()
