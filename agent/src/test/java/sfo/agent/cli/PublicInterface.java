@@ -39,6 +39,7 @@ public final class PublicInterface {
     private static final Pattern API = Pattern.compile("sfo\\.(protocol|config\\.load|ops\\.api)\\..*");
     private static final Pattern REASON_CODE =
             Pattern.compile("(?<=\")[A-Z]{2,}(-[A-Z]+)+(?=\")|(?<=Reason\\(\\s{0,80}\")[A-Z]+(?=\")");
+    private static final Pattern CATALOGUED_CODE = Pattern.compile("ReasonCode\\s*\\.([A-Z_]+)\\b");
 
     private final List<Class<?>> classes = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests()).importPackages("sfo").stream()
@@ -110,6 +111,10 @@ public final class PublicInterface {
                 String source = Files.readString(file);
                 if (source.contains("Reason")) {
                     REASON_CODE.matcher(source).results().forEach(code -> codes.add(code.group()));
+                    CATALOGUED_CODE
+                            .matcher(source)
+                            .results()
+                            .forEach(code -> codes.add(code.group(1).replace('_', '-')));
                 }
             }
         }
