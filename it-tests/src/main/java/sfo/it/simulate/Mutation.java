@@ -189,7 +189,7 @@ enum Mutation {
         }
     }),
     /** takes a replica that was once taken down in order for equal, whoever served since, as this product once did */
-    TRUST_AN_OLD_ORDERLY_END(new Core() {
+    TRUST_AN_OLD_ORDERLY_END(World.FIRST_WITH_MOVES, new Core() {
         @Override
         List<Reason> readiness(ReadinessRules.Input in) {
             return in.mirrors().values().stream().allMatch(state -> state.sync() == Sync.CLEAN)
@@ -580,7 +580,7 @@ enum Mutation {
         }
     }),
     /** resumes without waiting for the write hold */
-    RESUME_WITHOUT_THE_HOLD(World.FIRST_AUTOMATIC, new Core() {
+    RESUME_WITHOUT_THE_HOLD(World.FIRST_INTERRUPTED, new Core() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             boolean failedHandOver = input instanceof Input.SagaEnded ended
@@ -592,7 +592,7 @@ enum Mutation {
         }
     }),
     /** fails over automatically however long fencing took */
-    AUTOMATE_AFTER_A_SLOW_FENCE(World.FIRST_AUTOMATIC, new Core() {
+    AUTOMATE_AFTER_A_SLOW_FENCE(World.FIRST_INTERRUPTED, new Core() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             boolean vote = input instanceof Input.Received heard && heard.message() instanceof GroupMessage.Acknowledge;
