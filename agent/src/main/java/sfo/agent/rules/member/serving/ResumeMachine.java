@@ -271,6 +271,9 @@ public final class ResumeMachine {
 
     /** A failed resume is retried with exponential backoff. */
     public void onResumeEnded(boolean done, String why) {
+        if (!done && !context.isPast(memory.retryAt()) && why.equals(memory.lastFailure())) {
+            return; // A saga reports its end again each time that the member's journal fails to store it.
+        }
         int failures = done ? 0 : Math.min(memory.failures() + 1, MOST_DOUBLINGS);
         Duration delay = done ? Duration.ZERO : Duration.ofSeconds(5L << failures);
         memory = new ResumeMemory(memory.idleSince(), context.deadline(delay), failures, done ? "" : why);
