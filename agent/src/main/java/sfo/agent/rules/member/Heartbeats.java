@@ -41,6 +41,9 @@ final class Heartbeats {
 
     static void receive(Machines m, Beat beat) {
         DecisionContext context = m.context;
+        if (m.liveness.isOvertaken(beat)) {
+            return; // Its mirror states could hide that the primary has become standalone (I4).
+        }
         String from = beat.from();
         Optional<Beat> previous = m.liveness.heartbeat(from);
         m.liveness.onHeartbeat(beat);

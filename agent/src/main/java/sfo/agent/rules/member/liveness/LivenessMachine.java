@@ -60,6 +60,13 @@ public final class LivenessMachine {
         withdrawProof(from);
     }
 
+    /** Whether a later heartbeat of the same agent has already arrived. */
+    public boolean isOvertaken(Beat beat) {
+        return heartbeat(beat.from())
+                .filter(known -> isLater(known.mark(), beat.mark()) && !isLater(beat.mark(), known.mark()))
+                .isPresent();
+    }
+
     public void onHeartbeat(Beat beat) {
         memory = memory.withHeartbeat(beat);
         new TreeMap<>(beat.heard()).forEach((peer, mark) -> {
