@@ -456,7 +456,7 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
             }
         }
         all.sort(Comparator.comparingLong(Action::at));
-        all.add(new Action(all.get(all.size() - 1).at() + (random.nextInt(4) == 0 ? 400_000 : 0), Kind.HEAL, 0, 0, 0));
+        all.add(new Action(all.get(all.size() - 1).at() + (random.nextInt(4) == 0 ? 460_000 : 0), Kind.HEAL, 0, 0, 0));
         return List.copyOf(all);
     }
 

@@ -20,8 +20,11 @@ import sfo.protocol.plan.Step;
  */
 final class Drills {
     private static final String NAME = "drill";
-    /** A drill is due every minute. This allows for that minute, for a clock set back by five, and for the timer. */
-    private static final long OVERDUE = 370_000;
+    /**
+     * A drill is due every minute. A clock that was set back before the schedule began can add five minutes until it reaches
+     * that time, and one more until the first drill after it. The rest allows for the timer.
+     */
+    private static final long OVERDUE = 430_000;
 
     private final Part part;
     private final World world;

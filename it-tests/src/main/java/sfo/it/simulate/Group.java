@@ -225,6 +225,7 @@ final class Group {
                         && isMember(other)
                         && (!isToldOf(part, other) || (world.spares && !part.node.answers()))
                         && (other.holdsDead(part)
+                                || other.awaitsLease()
                                 || (other.node.power
                                         && world.network.apart(part.number, other.number)
                                         && world.network.bothWays(Network.LAN, other.number, Network.WITNESS))));
@@ -349,7 +350,16 @@ final class Group {
     /** All are running and know one claim, its holder serves, and nothing is under way. */
     boolean rests() {
         return parts().filter(Part::hasPart).allMatch(part -> part.node.answers() && part.agrees() && !part.abstains())
-                && those(Part::isOpen).equals(List.of(anyMember().claim().appliance()));
+                && those(Part::isOpen).equals(List.of(anyMember().claim().appliance()))
+                && !lacksRedundancy(on(anyMember().claim().appliance()));
+    }
+
+    private boolean lacksRedundancy(Part active) {
+        return active.definition().orElseThrow().members().size() > 2
+                && hasVolume()
+                && active.mirrors()
+                && !active.abstains()
+                && !mirror.isRedundant(active);
     }
 
     /** After all is healed and long enough quiet. */
@@ -383,11 +393,7 @@ final class Group {
         boolean agrees = active.abstains()
                 || active.hands.serves(
                         active.definition().orElseThrow().interfaces().get(0));
-        if (active.definition().orElseThrow().members().size() > 2
-                && hasVolume()
-                && active.mirrors()
-                && !active.abstains()
-                && !mirror.isRedundant(active)) {
+        if (lacksRedundancy(active)) {
             throw new World.Violation("redundancy", active.name + " does not mirror to its standby" + of());
         }
         parts().forEach(part -> part.hands.units.checkAtRest(part == active));

@@ -1,5 +1,6 @@
 package sfo.it.simulate;
 
+import sfo.agent.rules.member.failover.FailoverState;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -193,6 +194,14 @@ final class Part {
                         .map(PeerResponse::at)
                         .filter(death::isBefore)
                         .isEmpty();
+    }
+
+    /** Whether a failover has accepted the proof and only waits for the lease. */
+    boolean awaitsLease() {
+        return node.hasAgent()
+                && memory.operation()
+                        .filter(operation -> operation.stage() instanceof FailoverState.AwaitingLease)
+                        .isPresent();
     }
 
     /** On any channel. */
