@@ -14,15 +14,20 @@ import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.LoopDevice;
 import sfo.ops.exec.ProcFs;
 import sfo.ops.volume.nbd.NbdDevices;
 import sfo.protocol.model.Volume;
 
 /** Lists, creates and removes the mounts of a volume's file or device. */
 public final class Mounts {
+    private static final Logger LOG = LoggerFactory.getLogger(Mounts.class);
+
     public static final Duration BUSY_RETRY = Duration.ofSeconds(3);
 
     /**
@@ -95,21 +100,30 @@ public final class Mounts {
             // a subvolume or dataset, which reading alone shall not change
             exec.need(call, "mount", "--bind", "-o", "noatime", disk.toString(), point.toString());
         } else {
-            exec.need(
-                    call,
-                    "mount",
-                    "-t",
-                    type.name().toLowerCase(Locale.ROOT),
-                    "-o",
-                    (Files.isRegularFile(disk) ? "loop,noatime" : "noatime")
-                            + (copy && type == Volume.FileSystem.XFS ? ",nouuid" : ""),
-                    disk.toString(),
-                    point.toString());
+            String options = "noatime" + (copy && type == Volume.FileSystem.XFS ? ",nouuid" : "");
+            mountBlocks(exec, disk, type, options, point, call);
         }
         if (at(point).isEmpty()) {
             throw new HostException("mount succeeded, but nothing is mounted at " + point
                     + "; if systemd unmounted it, the reason is in its log: journalctl _PID=1");
         }
+    }
+
+    /** Mounts a device, or a file through a loop device. */
+    private static void mountBlocks(Exec exec, Path disk, Volume.FileSystem type, String options, Path point, Call call)
+            throws HostException {
+        String name = type.name().toLowerCase(Locale.ROOT);
+        boolean file = Files.isRegularFile(disk);
+        // A file that has a loop device must not get a second one; mount reuses the first.
+        if (file && LoopDevices.over(real(disk)).isEmpty()) {
+            try (LoopDevice loop = LoopDevice.over(disk)) {
+                exec.need(call, "mount", "-t", name, "-o", options, loop.path().toString(), point.toString());
+                return;
+            } catch (IOException e) {
+                LOG.info("Leaving the loop device to mount: {}", e.getMessage());
+            }
+        }
+        exec.need(call, "mount", "-t", name, "-o", (file ? "loop," : "") + options, disk.toString(), point.toString());
     }
 
     /** A FUSE file whose daemon died stays as a dead mount until it is taken away. */

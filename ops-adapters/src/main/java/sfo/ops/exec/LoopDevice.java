@@ -1,0 +1,91 @@
+package sfo.ops.exec;
+
+import com.sun.jna.LastErrorException;
+import com.sun.jna.NativeLong;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Path;
+
+/**
+ * A new loop device, which the kernel detaches once it is closed here and not mounted. Unlike {@code mount -o loop}, this
+ * does not examine the host's other loop devices. That would hang on a volume whose writes are held.
+ */
+public final class LoopDevice implements AutoCloseable {
+    private static final int O_RDWR_CLOEXEC = 0x80002;
+    private static final NativeLong LOOP_CTL_GET_FREE = new NativeLong(0x4C82);
+    private static final NativeLong LOOP_CONFIGURE = new NativeLong(0x4C0A);
+    private static final int CONFIG_BYTES = 304;
+    private static final int FLAGS = 60;
+    private static final int AUTOCLEAR = 4;
+    private static final int EBUSY = 16;
+    private static final int ATTEMPTS = 64;
+
+    private static final class C {
+        static {
+            com.sun.jna.Native.register(C.class, "c");
+        }
+
+        private C() {}
+
+        static native int open(String path, int flags) throws LastErrorException;
+
+        static native int ioctl(int fd, NativeLong request, ByteBuffer argument) throws LastErrorException;
+
+        static native int close(int fd);
+    }
+
+    private final Path path;
+    private final int fd;
+
+    private LoopDevice(Path path, int fd) {
+        this.path = path;
+        this.fd = fd;
+    }
+
+    /** Needs root, and Linux 5.8 or later. */
+    public static LoopDevice over(Path file) throws IOException {
+        int control = -1;
+        int backing = -1;
+        try {
+            control = C.open("/dev/loop-control", O_RDWR_CLOEXEC);
+            backing = C.open(file.toString(), O_RDWR_CLOEXEC);
+            ByteBuffer config = ByteBuffer.allocateDirect(CONFIG_BYTES).order(ByteOrder.nativeOrder());
+            config.putInt(0, backing).putInt(FLAGS, AUTOCLEAR);
+            for (int attempt = 1; ; attempt++) {
+                Path path = Path.of("/dev/loop" + C.ioctl(control, LOOP_CTL_GET_FREE, config));
+                int fd = C.open(path.toString(), O_RDWR_CLOEXEC);
+                try {
+                    C.ioctl(fd, LOOP_CONFIGURE, config);
+                    return new LoopDevice(path, fd);
+                } catch (LastErrorException e) {
+                    C.close(fd);
+                    // Another process may have taken the same free device.
+                    if (e.getErrorCode() != EBUSY || attempt == ATTEMPTS) {
+                        throw e;
+                    }
+                }
+            }
+        } catch (LastErrorException e) {
+            throw new IOException("cannot attach a loop device to " + file + ": " + e.getMessage(), e);
+        } finally {
+            closeIfOpen(backing);
+            closeIfOpen(control);
+        }
+    }
+
+    private static void closeIfOpen(int fd) {
+        if (fd >= 0) {
+            C.close(fd);
+        }
+    }
+
+    public Path path() {
+        return path;
+    }
+
+    @Override
+    public void close() {
+        C.close(fd);
+    }
+}
