@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.ReplicaRecord;
 
 /** What one appliance remembers of one group. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "event")
@@ -30,6 +31,7 @@ import sfo.protocol.model.GroupDefinition;
     @JsonSubTypes.Type(value = GroupEvent.Compacted.class, name = "group-compacted"),
     @JsonSubTypes.Type(value = GroupEvent.Skipped.class, name = "resources-skipped"),
     @JsonSubTypes.Type(value = GroupEvent.AutoFailoverStopped.class, name = "auto-failover-stopped"),
+    @JsonSubTypes.Type(value = GroupEvent.ReplicaRecorded.class, name = "replica-recorded"),
     @JsonSubTypes.Type(value = GroupEvent.Destroyed.class, name = "group-destroyed")
 })
 public sealed interface GroupEvent extends StoredEvent {
@@ -93,6 +95,9 @@ public sealed interface GroupEvent extends StoredEvent {
      * @param since identifies the setting to which this applies; see {@link sfo.protocol.model.AutoFailover#since}
      */
     record AutoFailoverStopped(long ordinal, String why, Instant since, Instant at) implements GroupEvent {}
+
+    /** @param settled whether a majority has stored the record, or an operator has overridden that */
+    record ReplicaRecorded(long ordinal, ReplicaRecord replicas, boolean settled, Instant at) implements GroupEvent {}
 
     record Destroyed(long ordinal, Instant at) implements GroupEvent {}
 }

@@ -16,6 +16,7 @@ import java.util.Optional;
  * @param link names the connection between the two sides that is, or was last; another one has another name; "" if none was
  * @param detail for people: the export, the error
  * @param resync present during a resync whose progress is known; never stored
+ * @param hold empty if the volume cannot hold writes until a vote; never stored
  */
 public record MirrorState(
         String group,
@@ -28,9 +29,27 @@ public record MirrorState(
         long bytesBehind,
         String link,
         String detail,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ResyncProgress> resync) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ResyncProgress> resync,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Hold> hold) {
     public MirrorState {
         resync = Objects.requireNonNullElse(resync, Optional.empty());
+        hold = Objects.requireNonNullElse(hold, Optional.empty());
+    }
+
+    /** With the fields of version 0.1.0. */
+    public MirrorState(
+            String group,
+            String volume,
+            Role role,
+            Claim claim,
+            Sync sync,
+            Optional<Instant> since,
+            boolean earlier,
+            long bytesBehind,
+            String link,
+            String detail,
+            Optional<ResyncProgress> resync) {
+        this(group, volume, role, claim, sync, since, earlier, bytesBehind, link, detail, resync, Optional.empty());
     }
 
     /** A state without resync progress. */
@@ -64,16 +83,37 @@ public record MirrorState(
 
     /** The same, with another detail. */
     public MirrorState explained(String why) {
-        return new MirrorState(group, volume, role, claim, sync, since, earlier, bytesBehind, link, why, resync);
+        return new MirrorState(group, volume, role, claim, sync, since, earlier, bytesBehind, link, why, resync, hold);
     }
 
     public MirrorState withResync(Optional<ResyncProgress> progress) {
-        return new MirrorState(group, volume, role, claim, sync, since, earlier, bytesBehind, link, detail, progress);
+        return new MirrorState(
+                group, volume, role, claim, sync, since, earlier, bytesBehind, link, detail, progress, hold);
+    }
+
+    public MirrorState withHold(Hold next) {
+        return new MirrorState(
+                group, volume, role, claim, sync, since, earlier, bytesBehind, link, detail, resync, Optional.of(next));
+    }
+
+    public boolean has(Hold wanted) {
+        return hold.equals(Optional.of(wanted));
     }
 
     /** With that after what its detail says already. */
     public MirrorState explainedToo(String more) {
         return explained(detail.isEmpty() ? more : detail + "; " + more);
+    }
+
+    /** Whether a primary that loses its replica holds writes until the agent releases them (ADR 0011). */
+    public enum Hold {
+        OFF,
+        /** A primary's link is synchronous and holds writes. Any other side will hold them when it becomes primary. */
+        ON,
+        /** A primary has no synchronous link with the wanted setting. */
+        STALE,
+        /** The primary must continue without its replica, and waits for the release. */
+        WAITING
     }
 
     public enum Role {

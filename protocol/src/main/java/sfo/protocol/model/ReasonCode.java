@@ -129,6 +129,11 @@ public enum ReasonCode {
     WITNESS(Area.OWNERSHIP, "The command was run on a witness", "Run it on a member", Weight.BLOCKS),
     WITNESS_SILENT(
             Area.OWNERSHIP, "A witness sends no heartbeats", "Start its agent or repair the network", Weight.WARNS),
+    WRITES_HELD(
+            Area.OWNERSHIP,
+            "The active appliance has lost its replica, and no majority has [recorded that](replica-vote.md)",
+            "Start another voter. Use `sfo resume GROUP --override REASON` only if no other appliance can take over",
+            Weight.BLOCKS),
     WRONG_APPLIANCE(
             Area.OWNERSHIP,
             "The command must run on the active appliance",

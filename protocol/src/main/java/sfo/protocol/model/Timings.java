@@ -29,7 +29,7 @@ public final class Timings {
     public static final Duration PROOF_WINDOW = Duration.ofSeconds(3);
 
     /**
-     * With automatic failover, a primary that loses its replica acknowledges no write for this long. In any group, clients
+     * With automatic failover under the timing rule, a primary that loses its replica acknowledges no write for this long. In any group, clients
      * wait this long for the agent to end the group's other links.
      */
     public static final Duration WRITE_HOLD = Duration.ofSeconds(AutoFailover.HOLD_SECONDS);
@@ -37,8 +37,8 @@ public final class Timings {
     /** Replicas of one group are crash-consistent with each other if their links ended within this time. */
     public static final Duration CONSISTENCY_WINDOW = Duration.ofSeconds(8);
 
-    /** The longest lease of a group with automatic failover and mirrored volumes. */
-    public static final Duration LONGEST_AUTOMATIC_LEASE = Duration.ofSeconds(6);
+    /** A primary asks for the vote that outdates its replica when a write is unanswered and the link silent this long. */
+    public static final Duration SUSPICION = Duration.ofSeconds(2);
 
     /** How long the receiver of a handover permit may use it, counted from its request. */
     public static final Duration PERMIT = Duration.ofSeconds(15);
@@ -62,7 +62,7 @@ public final class Timings {
         require(PROOF_WINDOW, PRIMARY_TIMEOUT, "a primary proved down in time must not have written alone (I4)");
         require(REPLICA_TIMEOUT, PRIMARY_TIMEOUT, "a replica must notice the loss before its primary continues (I4)");
         require(CONSISTENCY_WINDOW, WRITE_HOLD, "a primary must not continue on one volume within the window");
-        require(leaseWait(LONGEST_AUTOMATIC_LEASE), WRITE_HOLD, "a lease must expire during the write hold (I4)");
+        require(SUSPICION, PRIMARY_TIMEOUT, "a vote must be asked for before the connection times out");
         require(PERMIT_RENEWAL.multipliedBy(2), PERMIT, "one lost request must not end a permit");
         require(PERMIT, PERMIT_WAIT, "a permit must expire at its receiver first, despite clock drift (I1)");
     }

@@ -13,6 +13,7 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReplicaRecord;
 import sfo.protocol.model.Target;
 
 /** What the members of a group say to one another about it. {@code from} is the sender's appliance name. */
@@ -33,6 +34,7 @@ public sealed interface GroupMessage extends PeerMessage {
      * @param connections clients' TCP connections to the failover addresses, for a survivor to reset
      * @param leavesFor the member to which the sender is handing the group over, so that it can prepare; or empty
      * @param autoStopped why the sender starts no more automatic failovers; or empty
+     * @param replicas the record that the sender has stored; empty from an agent that stores none
      */
     record Beat(
             String from,
@@ -49,11 +51,49 @@ public sealed interface GroupMessage extends PeerMessage {
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean abstains,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean leased,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) String leavesFor,
-            @JsonInclude(JsonInclude.Include.NON_EMPTY) String autoStopped)
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) String autoStopped,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ReplicaRecord> replicas)
             implements GroupMessage {
         public Beat {
+            replicas = Objects.requireNonNullElse(replicas, Optional.empty());
             leavesFor = Objects.requireNonNullElse(leavesFor, "");
             autoStopped = Objects.requireNonNullElse(autoStopped, "");
+        }
+
+        /** With the fields of version 0.1.0. */
+        public Beat(
+                String from,
+                String group,
+                String boot,
+                long definitionVersion,
+                Claim claim,
+                boolean serving,
+                boolean standingBy,
+                List<MirrorState> mirrors,
+                List<String> connections,
+                String mark,
+                Map<String, String> heard,
+                boolean abstains,
+                boolean leased,
+                String leavesFor,
+                String autoStopped) {
+            this(
+                    from,
+                    group,
+                    boot,
+                    definitionVersion,
+                    claim,
+                    serving,
+                    standingBy,
+                    mirrors,
+                    connections,
+                    mark,
+                    heard,
+                    abstains,
+                    leased,
+                    leavesFor,
+                    autoStopped,
+                    Optional.empty());
         }
 
         /** With the fields of the first release. */
@@ -152,16 +192,34 @@ public sealed interface GroupMessage extends PeerMessage {
      *
      * @param definitionVersion by which the sender counts its votes: nobody votes by another one; 0 from older agents
      * @param heard the receiver's mark that the sender last heard: one that comes too late finds no vote any more
+     * @param basis empty from older agents, and if the sender does not rely on its replica being current
      */
     record Propose(
             String from,
             String group,
             Claim claim,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) long definitionVersion,
-            @JsonInclude(JsonInclude.Include.NON_EMPTY) String heard)
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) String heard,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Basis> basis)
             implements GroupMessage {
+        /** Why the sender takes its replica for current. A voter checks that against its {@link ReplicaRecord}. */
+        public enum Basis {
+            /** The active appliance stopped when replication did. */
+            TIMING,
+            /** The sender's record names it. */
+            RECORD,
+            /** The sender handed the group to an appliance that holds writes when it loses its replica. */
+            HANDOVER
+        }
+
         public Propose {
             heard = Objects.requireNonNullElse(heard, "");
+            basis = Objects.requireNonNullElse(basis, Optional.empty());
+        }
+
+        /** With the fields of version 0.1.0. */
+        public Propose(String from, String group, Claim claim, long definitionVersion, String heard) {
+            this(from, group, claim, definitionVersion, heard, Optional.empty());
         }
 
         /** From an older agent. */
@@ -170,8 +228,28 @@ public sealed interface GroupMessage extends PeerMessage {
         }
     }
 
-    /** {@code highest} is the receiver's highest claim: the proposed one, if it was accepted. */
-    record Acknowledge(String from, String group, Claim proposed, Claim highest) implements GroupMessage {}
+    /**
+     * The answer to a proposal.
+     *
+     * @param highest the voter's highest claim: the proposed one, if it was accepted
+     * @param replicas the voter's record, if it has one
+     */
+    record Acknowledge(
+            String from,
+            String group,
+            Claim proposed,
+            Claim highest,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ReplicaRecord> replicas)
+            implements GroupMessage {
+        public Acknowledge {
+            replicas = Objects.requireNonNullElse(replicas, Optional.empty());
+        }
+
+        /** With the fields of version 0.1.0. */
+        public Acknowledge(String from, String group, Claim proposed, Claim highest) {
+            this(from, group, proposed, highest, Optional.empty());
+        }
+    }
 
     /** The sender has released the group for the receiver, and gives it up for {@code claim} when asked. */
     record OfferPermit(String from, String group, Claim claim) implements GroupMessage {}

@@ -3,12 +3,15 @@ package sfo.protocol.golden;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import sfo.protocol.control.Drill;
 import sfo.protocol.control.Requests;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.DrillSchedule;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.ReplicaRecord;
 import sfo.protocol.model.ServerSettings;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.plan.Resource;
@@ -24,7 +27,8 @@ final class StoredProtection {
                 .withDrills(Optional.of(new DrillSchedule("0 3 * * 0", "Europe/Berlin", Stored.AT)))
                 .withUnits(List.of("postgresql@15-main.service"));
         ServerSettings settings = new ServerSettings(true, 30);
-        return Map.of(
+        Map<String, Object> all = new TreeMap<>(ofTheVote());
+        all.putAll(Map.of(
                 "group-event.defined.protected",
                 new GroupEvent.Defined(1, group, Stored.AT),
                 "group-event.defined.server-settings",
@@ -77,6 +81,48 @@ final class StoredProtection {
                         Stored.AT,
                         900,
                         List.of(new Drill.Check("Start 1 SMB share", Drill.Outcome.FAILED, 120, "smbd exited")),
-                        List.of("auto-services")));
+                        List.of("auto-services"))));
+        return all;
+    }
+
+    private static Map<String, Object> ofTheVote() {
+        ReplicaRecord record = new ReplicaRecord(Stored.CLAIM, 2, "b", true);
+        MirrorState waiting = new MirrorState(
+                        "files",
+                        "tank",
+                        MirrorState.Role.PRIMARY,
+                        Stored.CLAIM,
+                        MirrorState.Sync.BLOCKED,
+                        Optional.of(Stored.AT),
+                        0,
+                        "link-1",
+                        "")
+                .withHold(MirrorState.Hold.WAITING);
+        return Map.of(
+                "group-event.replica-recorded",
+                new GroupEvent.ReplicaRecorded(2, record, false, Stored.AT),
+                "group-message.beat.replicas",
+                new GroupMessage.Beat(
+                        "a",
+                        "files",
+                        "boot-1",
+                        3,
+                        Stored.CLAIM,
+                        true,
+                        false,
+                        List.of(waiting),
+                        List.of(),
+                        "m7",
+                        Map.of(),
+                        false,
+                        true,
+                        "",
+                        "",
+                        Optional.of(record)),
+                "group-message.propose.basis",
+                new GroupMessage.Propose(
+                        "b", "files", Stored.CLAIM, 3, "m7", Optional.of(GroupMessage.Propose.Basis.RECORD)),
+                "group-message.acknowledge.replicas",
+                new GroupMessage.Acknowledge("w", "files", Stored.CLAIM, Stored.CLAIM, Optional.of(record)));
     }
 }

@@ -6,7 +6,6 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
-import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 import sfo.protocol.model.VolumeKind;
 
@@ -62,12 +61,6 @@ public final class ProtectionRules {
             if (volume.drbd().isPresent()) {
                 return Optional.of("DRBD can acknowledge writes to volume " + volume.name()
                         + " without its replica before an isolated appliance is stopped");
-            }
-            if (group.lease()
-                    .filter(lease -> lease.seconds() > Timings.LONGEST_AUTOMATIC_LEASE.toSeconds())
-                    .isPresent()) {
-                return Optional.of("it needs a lease of at most " + Timings.LONGEST_AUTOMATIC_LEASE.toSeconds()
-                        + " s with mirrored volumes");
             }
         }
         return Optional.empty();

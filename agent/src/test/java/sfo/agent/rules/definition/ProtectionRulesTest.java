@@ -69,8 +69,7 @@ class ProtectionRulesTest {
         assertThat(ProtectionRules.againstAutoFailover(on(witnessed(30), "shared:/dev/sdb")))
                 .isEmpty();
         assertThatThrownBy(() -> ProtectionRules.withAutoFailover(PAIR, ON)).hasMessageContaining("three voters");
-        assertThatThrownBy(() -> ProtectionRules.withAutoFailover(witnessed(7), ON))
-                .hasMessageContaining("at most 6 s");
+        assertThat(ProtectionRules.againstAutoFailover(witnessed(120))).isEmpty();
         assertThatThrownBy(() -> ProtectionRules.withAutoFailover(on(witnessed(4), "drbd:r0"), ON))
                 .hasMessageContaining("DRBD");
         assertThatThrownBy(() -> ProtectionRules.withAutoFailover(on(witnessed(4), "btrfs:/pool/tank"), ON))

@@ -1,0 +1,42 @@
+package sfo.protocol.model;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import java.util.Comparator;
+
+/**
+ * What a voter has stored about a group's replicas (ADR 0011). Only the owner of a claim issues records under it.
+ *
+ * @param sequence orders the records of one claim
+ * @param current the standby that has every acknowledged write; empty if every replica is outdated
+ * @param enforced whether failovers rely on these records instead of on timing
+ */
+public record ReplicaRecord(Claim claim, long sequence, String current, boolean enforced) {
+    public static final ReplicaRecord NONE = new ReplicaRecord(Claim.NONE, 0, "", false);
+
+    /** An owner that lost its journal may use a sequence number twice. The outdated record then wins. */
+    private static final Comparator<ReplicaRecord> ORDER = Comparator.comparing(ReplicaRecord::claim)
+            .thenComparingLong(ReplicaRecord::sequence)
+            .thenComparing(ReplicaRecord::isOutdated);
+
+    @JsonIgnore
+    public boolean isNone() {
+        return claim.isNone();
+    }
+
+    @JsonIgnore
+    public boolean isOutdated() {
+        return current.isEmpty();
+    }
+
+    public boolean names(String appliance) {
+        return current.equals(appliance);
+    }
+
+    public boolean isNewerThan(ReplicaRecord other) {
+        return ORDER.compare(this, other) > 0;
+    }
+
+    public ReplicaRecord outdated() {
+        return new ReplicaRecord(claim, sequence, "", enforced);
+    }
+}
