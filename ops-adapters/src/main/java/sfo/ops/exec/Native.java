@@ -63,6 +63,8 @@ public final class Native {
     private static final int SEEK_DATA = 3;
     private static final int PR_SET_IO_FLUSHER = 57;
     private static final int EPERM = 1;
+    private static final int SHUT_RDWR = 2;
+    private static final int ENOTCONN = 107;
     /** EBADF, ENOTSOCK: closed since it was listed. ENOPROTOOPT, EOPNOTSUPP: not TCP. */
     private static final Set<Integer> NOT_THIS = Set.of(9, 88, 92, 95);
 
@@ -84,6 +86,8 @@ public final class Native {
 
         static native int getsockopt(int fd, int level, int name, ByteBuffer value, IntByReference length)
                 throws LastErrorException;
+
+        static native int shutdown(int fd, int how) throws LastErrorException;
 
         static native int close(int fd);
 
@@ -141,6 +145,27 @@ public final class Native {
         try {
             return fetched(process, fd, limit);
         } finally {
+            C.close(process);
+        }
+    }
+
+    /** Ends an established TCP connection of process {@code pid}. Its pending reads and writes return at once. */
+    public static void shutDown(long pid, int fd) throws IOException {
+        int process = call("pidfd_open of process " + pid, SYS_PIDFD_OPEN, (int) pid, 0, 0);
+        int socket = -1;
+        try {
+            socket = syscall(SYS_PIDFD_GETFD, process, fd, 0);
+            if (get(socket, TCP_INFO, TCP_INFO_BYTES).get(STATE) == ESTABLISHED) {
+                C.shutdown(socket, SHUT_RDWR);
+            }
+        } catch (LastErrorException e) {
+            if (e.getErrorCode() != ENOTCONN && !NOT_THIS.contains(e.getErrorCode())) {
+                throw new IOException("cannot shut down socket " + fd + ": " + e.getMessage(), e);
+            }
+        } finally {
+            if (socket >= 0) {
+                C.close(socket);
+            }
             C.close(process);
         }
     }

@@ -274,6 +274,17 @@ public final class VolumeBackEnds implements Mirror {
     }
 
     @Override
+    public void holdUntilReleased(String group, Volume volume, boolean hold) throws HostException {
+        of(volume).holdUntilReleased(group, volume, hold);
+    }
+
+    @Override
+    public void releaseWrites(String group, Volume volume, String link, boolean discardable, Call call)
+            throws HostException {
+        of(volume).releaseWrites(group, volume, link, discardable, call);
+    }
+
+    @Override
     public Found reach(String group, Volume volume, Call call) throws HostException {
         return of(volume).reach(group, volume, call);
     }

@@ -159,8 +159,27 @@ public interface Mirror {
      */
     default void holdAfterLinkLoss(String group, Volume volume, boolean hold) throws HostException {}
 
-    /** Primary: ends the mirror in order, the last write delivered; the volume goes on SOLO. */
+    /**
+     * Sets whether the next link holds writes after the loss of its replica until {@link #releaseWrites}, with or without an
+     * agent (ADR 0011). A mirror that can do so reports {@link MirrorState#hold}.
+     */
+    default void holdUntilReleased(String group, Volume volume, boolean hold) throws HostException {}
+
+    /**
+     * Lets a primary continue without its replica, unless it has another link by now.
+     *
+     * @param discardable whether the writes from now on do not count as diverged
+     */
+    default void releaseWrites(String group, Volume volume, String link, boolean discardable, Call call)
+            throws HostException {}
+
+    /** Primary: ends the mirror in order, the last write delivered; the volume goes on SOLO. A held link awaits its release. */
     void disconnect(String group, Volume volume, Call call) throws HostException;
+
+    /** The same for a volume that no client uses any more, which needs no release. */
+    default void disconnectUnused(String group, Volume volume, Call call) throws HostException {
+        disconnect(group, volume, call);
+    }
 
     /** Primary without a link: forgets what the other side has, so that the next {@link #connect} finds that out. Writes
      * that were waiting for the replica complete without it. */

@@ -78,7 +78,7 @@ public record MirroredAdapter(Mirror mirror, Now now, Supplier<List<Lack>> needs
     @Override
     public void revert(MirroredVolume resource, Facts before, Call call) throws HostException {
         if (before.isNothing() && !byItself) {
-            mirror.disconnect(resource.group(), resource.volume(), call);
+            mirror.disconnectUnused(resource.group(), resource.volume(), call);
         }
     }
 }

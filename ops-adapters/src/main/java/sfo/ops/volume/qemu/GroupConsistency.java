@@ -59,6 +59,12 @@ final class GroupConsistency {
         try {
             if (!others.isEmpty()) {
                 nft(cuts(alone.group, others));
+                sides.others(alone)
+                        .filter(side -> side.replicatesTo().isPresent() && side.vote.isHeld())
+                        .forEach(side -> {
+                            side.vote.onCut();
+                            sides.look(side);
+                        });
             }
             return true;
         } catch (HostException e) {

@@ -58,6 +58,9 @@ final class Primary {
         if (!equal) {
             refuseAnotherStall(mirror, side, target, call);
         }
+        if (!equal && record.sync() == Sync.REPLICATING) {
+            side.vote.awaitRelease();
+        }
         side.stalls.reset();
         if (side.core.bytes(call) < volume.bytes()) {
             // The link broke before the volume had grown. The restart loses the bitmaps, so the copies are compared.
@@ -99,9 +102,10 @@ final class Primary {
             throws HostException {
         Volume volume = record.volume();
         boolean block = volume.onLinkLoss() == Volume.LinkLoss.BLOCK;
-        long wait = block ? CoreDaemon.FOREVER_SECONDS : Timings.WRITE_HOLD.toSeconds();
         side.stopResync(call);
         side.jobs.endJobs(call);
+        boolean held = side.vote.onNewLink();
+        long wait = block || held ? CoreDaemon.FOREVER_SECONDS : Timings.WRITE_HOLD.toSeconds();
         mirror.instant().mend(side);
         side.core.connectRemote(target, wait, call);
         Secondary.boundSilence(side);
@@ -153,7 +157,11 @@ final class Primary {
     static void disconnect(QemuVolume side, Call call) throws HostException {
         side.examine(call);
         MirrorRecord record = side.needRecord();
-        if (record.role() != Role.PRIMARY || !side.coreDaemon.running()) {
+        if (record.role() != Role.PRIMARY || !side.coreDaemon.running() || record.sync() == Sync.LOST) {
+            return;
+        }
+        if (side.vote.isLost()) {
+            release(side, record.session(), true, call); // While clients are left, callers await the release first.
             return;
         }
         if (record.sync() == Sync.BLOCKED) {
@@ -168,15 +176,47 @@ final class Primary {
         }
         side.save(record.in(Sync.SOLO, RecordStamps.now()));
         if (inOrder) {
-            side.jobs.endMirror(call);
+            endMirror(side, call);
         }
         side.jobs.endJobs(call);
         side.core.dropRemote(call);
     }
 
+    /** A held link that breaks now would keep the last flush waiting for ever. */
+    private static void endMirror(QemuVolume side, Call call) throws HostException {
+        boolean bounded = side.needRecord().volume().onLinkLoss() == Volume.LinkLoss.SOLO
+                && !side.needRecord().volume().mirrorsAsynchronously();
+        try {
+            side.jobs.endMirror(bounded ? Call.within(Timings.PRIMARY_TIMEOUT.plus(Timings.WRITE_HOLD)) : call);
+        } catch (HostException e) {
+            if (bounded) {
+                side.endLink(call);
+            }
+            throw e;
+        }
+    }
+
+    /** See {@link Mirror#releaseWrites}. */
+    static void release(QemuVolume side, String link, boolean discardable, Call call) throws HostException {
+        side.examine(call);
+        MirrorRecord record = side.needRecord();
+        if (record.role() != Role.PRIMARY || !record.session().equals(link)) {
+            return;
+        }
+        if (side.vote.isLost() && side.coreDaemon.running()) {
+            side.goesAlone();
+            side.save(record.in(discardable ? Sync.LOST : Sync.SOLO, side.lastAlive(record)));
+            side.endLink(call);
+        }
+        side.vote.release();
+    }
+
     /** Releases the writes that wait, by the policy BLOCK, for a replica that no longer exists. */
     static void stopWaiting(QemuVolume side, Call call) throws HostException {
         side.examine(call);
+        if (side.needRecord().sync() == Sync.BLOCKED) {
+            side.vote.awaitRelease();
+        }
         MirrorRecord record = side.needRecord();
         if (record.sync() == Sync.BLOCKED) {
             side.save(record.in(Sync.SOLO, record.since()));

@@ -101,6 +101,7 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
     public void apply(PrimaryVolume resource, Call call) throws HostException {
         mirror.with(resource.group(), resource.volume().name(), side -> {
             side.examine(call);
+            awaitRelease(side);
             MirrorRecord record = side.needRecord();
             Claims.refuseStale(record, resource.claim());
             if (!side.coreDaemon.running() || record.role() != Role.PRIMARY) {
@@ -127,6 +128,17 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
             }
             serve(side, volume, call);
         });
+    }
+
+    /** A primary whose daemon is restarted, or whose growth failed, serves without its replica. */
+    private static void awaitRelease(QemuVolume side) throws HostException {
+        MirrorRecord record = side.needRecord();
+        boolean mirrors = record.sync() == Sync.REPLICATING || record.sync() == Sync.BLOCKED;
+        if (record.role() != Role.PRIMARY || !(record.ofThisBoot() || side.coreDaemon.running())) {
+            side.vote.release(); // The agent obtains the record before it resumes a group.
+        } else if (!mirrors || !side.coreDaemon.running()) {
+            side.vote.awaitRelease();
+        }
     }
 
     private static MirrorRecord promoted(QemuVolume side, MirrorRecord record, PrimaryVolume resource) {
@@ -203,6 +215,7 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
                 Primary.disconnect(side, call);
             }
             side.save(demoted(side, before.get("served").equals("yes"), call));
+            side.vote.release();
         }
         if (side.front.running() || !side.coreDaemon.running() || side.core.servesFront(call)) {
             end(side, call);

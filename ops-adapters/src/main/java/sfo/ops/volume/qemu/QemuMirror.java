@@ -139,7 +139,9 @@ public final class QemuMirror implements Mirror, AutoCloseable {
             } catch (HostException e) {
                 trouble = String.valueOf(e.getMessage());
             }
-            return withKept(withBacking(QemuStates.of(side, volume, trouble, call), side, volume, call), side, volume);
+            MirrorState state = withBacking(QemuStates.of(side, volume, trouble, call), side, volume, call);
+            Sync recorded = side.record().map(MirrorRecord::sync).orElse(Sync.NEW);
+            return withKept(state, side, volume).withHold(side.vote.state(state.role(), recorded));
         } finally {
             side.lock.unlock();
         }
@@ -301,6 +303,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
             side.cleanShutdown.consume(record.get());
             side.forget();
             guard.forget();
+            side.vote.set(false);
             KeepMarker.of(this, side).clear();
             try {
                 side.clear();
@@ -361,7 +364,26 @@ public final class QemuMirror implements Mirror, AutoCloseable {
 
     @Override
     public void disconnect(String group, Volume volume, Call call) throws HostException {
+        with(group, volume.name(), side -> {
+            side.vote.awaitRelease();
+            Primary.disconnect(side, call);
+        });
+    }
+
+    @Override
+    public void disconnectUnused(String group, Volume volume, Call call) throws HostException {
         with(group, volume.name(), side -> Primary.disconnect(side, call));
+    }
+
+    @Override
+    public void holdUntilReleased(String group, Volume volume, boolean hold) throws HostException {
+        with(group, volume.name(), side -> side.vote.set(hold && side.record().isPresent()));
+    }
+
+    @Override
+    public void releaseWrites(String group, Volume volume, String link, boolean discardable, Call call)
+            throws HostException {
+        with(group, volume.name(), side -> Primary.release(side, link, discardable, call));
     }
 
     @Override

@@ -52,6 +52,14 @@ final class QemuStates {
                     0,
                     (trouble.isEmpty() ? down : trouble) + "; run: sfo resume " + record.group());
         }
+        if (side.vote.isLost()) {
+            return record.in(Sync.BLOCKED, side.lastAlive(record))
+                    .state(
+                            Role.PRIMARY,
+                            Sync.BLOCKED,
+                            0,
+                            "the replica is lost; writes are held until a majority has recorded that");
+        }
         String detail = record.target()
                 .map(target -> (record.sync() == Sync.SOLO ? "last mirrored to " : "mirroring to ") + shown(target))
                 .orElse("never mirrored under this claim");

@@ -49,6 +49,7 @@ final class QemuVolume {
     final FileSystemFreeze frozen;
     final CoreDaemon core;
     final WriteHold hold;
+    final VoteHold vote;
     final MirrorJobs jobs;
     final CleanShutdown cleanShutdown;
     final StallWatch stalls = new StallWatch();
@@ -100,6 +101,8 @@ final class QemuVolume {
         });
         this.frozen = new FileSystemFreeze(exec, front);
         this.hold = new WriteHold(folder.resolve("hold"));
+        this.vote = new VoteHold(
+                records.resolve(name + ".hold"), folder.resolve("held"), lock.newCondition(), () -> sides.tell(this));
         this.core = new CoreDaemon(coreDaemon, new DaemonKeys(network.keys(), folder));
         this.jobs = new MirrorJobs(coreDaemon, network.resyncLimit());
         this.cleanShutdown = new CleanShutdown(this, records);
@@ -160,7 +163,12 @@ final class QemuVolume {
      */
     void look(Call call) throws HostException {
         boolean well = record().filter(now -> now.sync() == Sync.REPLICATING).isPresent();
-        if (well && !told && coreDaemon.isMonitored() && ++looks % LOOKS_A_QUESTION != 0 && stillConnected()) {
+        if (well
+                && !told
+                && !vote.needsLook()
+                && coreDaemon.isMonitored()
+                && ++looks % LOOKS_A_QUESTION != 0
+                && stillConnected()) {
             return;
         }
         told = false;
@@ -277,6 +285,13 @@ final class QemuVolume {
         boolean ended = job == MirrorJobs.Mirroring.NONE
                 || (!connected && !block)
                 || (job == MirrorJobs.Mirroring.READY && now.sync() == Sync.SYNCING && lacks(now, call));
+        if (mirrors && !block && job != MirrorJobs.Mirroring.NONE && vote.isHeld()) {
+            vote.onLink(!connected || isUnanswered());
+            return;
+        }
+        if (!mirrors && now.sync() != Sync.SYNCING && !connected && job != MirrorJobs.Mirroring.NONE) {
+            endLink(call); // An agent was stopped between saving the record and ending the job.
+        }
         if (hold.lasts(ended && mirrors && job != MirrorJobs.Mirroring.NONE, System.nanoTime())) {
             return;
         }
@@ -290,13 +305,40 @@ final class QemuVolume {
             }
             // before anything else: from here on this side has writes that the other one lacks
             save(now.in(Sync.SOLO, mirrors ? lastAlive(now) : now.since()));
-            jobs.endJobs(call).ifPresent(why -> broke = why);
-            core.dropRemote(call);
+            endLink(call);
         } else if (job == MirrorJobs.Mirroring.READY && block && !connected) {
             save(now.in(Sync.BLOCKED, lastAlive(now)));
         } else if (job == MirrorJobs.Mirroring.READY && (mirrors || now.sync() == Sync.SYNCING)) {
             save(now.in(Sync.REPLICATING, Instant.now()));
         }
+    }
+
+    /** The vote makes it safe to give up on a replica before the connection times out. */
+    private boolean isUnanswered() {
+        Duration silence = Optional.ofNullable(link)
+                .map(Link::tcp)
+                .filter(Native.Tcp::unanswered)
+                .flatMap(Native.Tcp::silence)
+                .orElse(Duration.ZERO);
+        Duration left = Timings.SUSPICION.minus(silence);
+        if (!left.isNegative() && left.compareTo(QemuMirror.TICK) < 0) {
+            sides.lookAfter(this, left.plusMillis(20));
+        }
+        return left.isNegative();
+    }
+
+    /** Requests on a connection that is still established would wait for its timeout, so it is shut down first. */
+    void endLink(Call call) throws HostException {
+        if (link != null && vote.isLost()) {
+            try {
+                Native.shutDown(link.pid(), link.tcp().fd());
+            } catch (IOException e) {
+                broke = String.valueOf(e.getMessage());
+            }
+        }
+        vote.onLinkEnded();
+        jobs.endJobs(call).ifPresent(why -> broke = why);
+        core.dropRemote(call);
     }
 
     /** From when this returns true, clients are told of writes that its replica lacks. */

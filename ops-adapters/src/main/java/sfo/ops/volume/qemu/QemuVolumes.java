@@ -57,6 +57,7 @@ final class QemuVolumes implements AutoCloseable {
             thread.setDaemon(true);
             return thread;
         });
+        watcher.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         adopt();
         ticking = watcher.scheduleWithFixedDelay(this::tick, 0, tick.toMillis(), TimeUnit.MILLISECONDS);
     }
@@ -122,8 +123,12 @@ final class QemuVolumes implements AutoCloseable {
 
     /** Looks at it soon: a daemon had something to say. */
     void look(QemuVolume side) {
+        lookAfter(side, Duration.ZERO);
+    }
+
+    void lookAfter(QemuVolume side, Duration delay) {
         try {
-            watcher.execute(() -> examine(side));
+            var unused = watcher.schedule(() -> examine(side), delay.toMillis(), TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException closed) {
             LOG.debug("{}/{} changed after monitoring stopped", side.group, side.name);
         }
