@@ -62,6 +62,9 @@ final class EffectRunner {
                     (r, e) -> r.tellMirrors(new MirrorInput.PeerStates(e.peer(), e.states())))
             .on(MemberEffect.SetMirroring.class, EffectRunner::setMirroring)
             .on(MemberEffect.DropMirror.class, (r, e) -> r.tellMirrors(new MirrorInput.Drop(e.volume(), e.link())))
+            .on(
+                    MemberEffect.ReleaseWrites.class,
+                    (r, e) -> r.tellMirrors(new MirrorInput.Release(e.volume(), e.link(), e.discardable())))
             .on(MemberEffect.SayHello.class, (r, e) -> r.around.peers().sayHello())
             .on(MemberEffect.ListConnections.class, (r, e) -> r.listConnections())
             .on(MemberEffect.Down.class, (r, e) -> r.around.peers().down(e.appliance()))

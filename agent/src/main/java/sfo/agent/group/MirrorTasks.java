@@ -76,6 +76,10 @@ final class MirrorTasks {
         if (task instanceof MirrorTask.Serve serve) {
             mirror().holdAfterLinkLoss(group, volume, serve.holdsWrites());
             mirror().serves(group, volume, call());
+        } else if (task instanceof MirrorTask.Arm arm) {
+            mirror().holdUntilReleased(group, volume, arm.holds());
+        } else if (task instanceof MirrorTask.Release release) {
+            mirror().releaseWrites(group, volume, release.link(), release.discardable(), call());
         } else if (task instanceof MirrorTask.Connect connect) {
             MirrorMessage.TargetOpened opened = connect.opened();
             mirror().connect(group, volume, opened.claim(), opened.target(), false, replica(opened, volume), call());
@@ -94,7 +98,7 @@ final class MirrorTasks {
             }
         } else if (task instanceof MirrorTask.Drop drop) {
             MirrorState state = mirror().state(group, volume, call());
-            if (drop.appliesTo(state) && state.sync() == Sync.BLOCKED) {
+            if (drop.appliesTo(state) && state.sync() == Sync.BLOCKED && volume.onLinkLoss() == Volume.LinkLoss.BLOCK) {
                 mirror().distrust(group, volume, call());
             } else if (drop.appliesTo(state)) {
                 mirror().disconnect(group, volume, call());
@@ -151,7 +155,7 @@ final class MirrorTasks {
     /** The stage's value is the error, or empty. */
     CompletionStage<String> disconnect(String group, Volume volume) {
         return around.runner()
-                .blocking(() -> {
+                .waiting(() -> {
                     mirror().disconnect(group, volume, call());
                     return "";
                 })

@@ -22,7 +22,12 @@ public interface FailoverOperations {
 
     CompletionStage<Answer> undo(Requests.Undo undo, Requests.Operator by, Consumer<Progress> progress);
 
-    CompletionStage<Answer> resume(String group, List<String> skip, Requests.Operator by, Consumer<Progress> progress);
+    CompletionStage<Answer> resume(
+            String group,
+            List<String> skip,
+            Optional<String> override,
+            Requests.Operator by,
+            Consumer<Progress> progress);
 
     CompletionStage<Answer> resolve(String group, Requests.Operator by);
 

@@ -265,7 +265,7 @@ final class Group {
             Part part = on(node);
             open += part.isOpen() ? 1 : 0;
             // what no frame reaches, nobody writes
-            writable += node.power && part.isMounted() && part.passes() ? 1 : 0;
+            writable += node.power && part.isMounted() && part.passes() && mirror.keepsWrites(part) ? 1 : 0;
         }
         if (excuse.isEmpty()) {
             if (open > 1) {
@@ -372,7 +372,7 @@ final class Group {
         for (Node node : world.nodes) {
             Part part = on(node);
             if (part.needsOperator()) {
-                world.unsettled = true;
+                world.waits = part.waits();
                 return;
             }
             if (part.hasPart() && !part.claim().equals(claim)) {

@@ -52,6 +52,8 @@ final class Hands {
 
     private boolean mounted;
     private int boot;
+    /** Counts the agents. A command can outlive its agent, but the next one does not receive its result. */
+    private int agent;
 
     Hands(Part part) {
         this.part = part;
@@ -232,12 +234,13 @@ final class Hands {
         Command command = new Command(id + "/" + step.id());
         commands.add(command);
         int booted = boot;
+        int startedBy = agent;
         world.later(takes, () -> {
             commands.remove(command);
             if (!command.ended && booted == boot && part.node.power) {
                 String error = effect.get();
                 boolean opened = step.resource() instanceof Resource.OpenInterface && open;
-                if (!opened || !part.node.diesOfOpening()) {
+                if ((!opened || !part.node.diesOfOpening()) && startedBy == agent) {
                     part.node.later(0, () -> done.error(error));
                 }
             }
@@ -385,6 +388,7 @@ final class Hands {
 
     /** Some of its commands die with it, others are on their own. */
     void agentGone() {
+        agent++;
         commands.forEach(c -> c.ended |= world.chance(0.6));
         busyUntil.clear();
     }

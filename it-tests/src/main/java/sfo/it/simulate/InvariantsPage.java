@@ -62,7 +62,8 @@ final class InvariantsPage {
                 Seeds from 1,000,000,000 on add planned moves. Seeds from 2,000,000,000 on have a mirrored volume in a group with
                 spares. Seeds from 3,000,000,000 on use automatic failover; no operator intervenes there, so nothing is excused.
                 Adding 500,000,000 to either adds units and scheduled drills. Seeds from 4,000,000,000 on also use automatic failover,
-                and their faults strike during a move, an undo or a failover.
+                and their faults strike during a move, an undo or a failover. Four fifths of the automatic schedules use the replica
+                vote. The others use the timing rule, and some of them change to the vote after 40 s.
 
                 Each invariant is checked after every event that could break it. I7 is also checked after all faults are repaired,
                 and I8 only in schedules with config backups. I5 concerns processes, so only real scenarios test it. Two active

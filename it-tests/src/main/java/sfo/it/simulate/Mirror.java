@@ -3,6 +3,7 @@ package sfo.it.simulate;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState.Role;
@@ -14,6 +15,7 @@ import sfo.protocol.peer.MirrorMessage;
 /** A model of the mirror daemons and their adapter. The agents decide when a mirror starts; see {@link Replication}. */
 final class Mirror {
     private static final long TICK = 250;
+    private static final long VOTE_TIMEOUT = 10_000;
 
     /** A real primary continues standalone up to 400 ms before its timeout, or up to 500 ms after it. */
     private static final int SHORTEST_STALL = (int) Timings.PRIMARY_TIMEOUT.toMillis() - 400;
@@ -100,12 +102,16 @@ final class Mirror {
         }
         if (linked(p, s) && !s.node.frozen) {
             stalledSince = -1;
+            p.side.lost = false;
             p.side.linkLived = p.node.wall();
         }
     }
 
     private void stall(Part p) {
-        if (stalledSince < 0) {
+        if (p.side.held && p.side.sync == Sync.REPLICATING) {
+            // A reset tells the primary at once. Otherwise it notices within a few seconds.
+            p.side.lost |= p.node.answers() && world.chance(0.2);
+        } else if (stalledSince < 0) {
             stalledSince = world.now();
             // In the worst case, a reset tells the primary at once.
             boolean holds = world.automatic && world.core.holdsWrites() && p.side.sync == Sync.REPLICATING;
@@ -118,11 +124,32 @@ final class Mirror {
         }
     }
 
-    /** On an operator's word; the other side notices by itself. */
-    void end(Part p) {
-        if (p.isPrimary()) {
+    /** Ends the link on purpose, as soon as it is released. The other side notices by itself. */
+    void end(Part p, Consumer<String> then) {
+        p.side.waiters++;
+        awaitRelease(p, world.now() + VOTE_TIMEOUT, then);
+    }
+
+    private void awaitRelease(Part p, long deadline, Consumer<String> then) {
+        if (p.side.held && world.now() < deadline) {
+            p.node.later(50, () -> awaitRelease(p, deadline, then));
+            return;
+        }
+        p.side.waiters--;
+        if (p.isPrimary() && !p.side.held) {
             p.side.link = "";
             p.side.is(Sync.SOLO, p.node.wall());
+        }
+        then.accept(p.side.held ? "no majority" : "");
+    }
+
+    void release(Part p, String link, boolean discardable) {
+        if (p.isPrimary() && p.side.link.equals(link)) {
+            if (p.side.lost) {
+                p.side.link = "";
+                p.side.is(discardable ? Sync.LOST : Sync.SOLO, p.side.linkLived);
+            }
+            p.side.release();
         }
     }
 
@@ -185,6 +212,7 @@ final class Mirror {
         }
         primary.side.link = opened.target().export();
         primary.side.peer = opened.from();
+        primary.side.held = primary.side.armed;
         primary.side.is(Sync.SYNCING, primary.node.wall());
         stalledSince = -1;
         copiedAt = world.now() + 200 + world.dice(4_000);
@@ -253,6 +281,13 @@ final class Mirror {
         }
     }
 
+    /** False while a held link is down, and afterwards if the writes count for nothing and no client can send any. */
+    boolean keepsWrites(Part primary) {
+        Side side = primary.side;
+        boolean holds = side.held && side.sync == Sync.REPLICATING && !linked(primary, other(primary));
+        return !holds && (side.sync != Sync.LOST || primary.isOpen());
+    }
+
     /** A client's write and flush; whether they are acknowledged. */
     boolean write(Part part, int record) {
         Side mine = part.side;
@@ -275,7 +310,7 @@ final class Mirror {
                 }
                 return both;
             }
-            case SOLO -> {
+            case SOLO, LOST -> {
                 mine.data.add(record);
                 mine.written = true;
                 return true;
@@ -302,6 +337,7 @@ final class Mirror {
                 return "the replica is inconsistent";
             }
         }
+        side.release();
         side.role = Role.PRIMARY;
         side.claim = claim;
         side.link = "";
@@ -314,7 +350,10 @@ final class Mirror {
     /** In order: what is replicating leaves both sides equal. */
     void demote(Part part, java.util.Map<String, String> before) {
         Side side = part.side;
-        if (side.role != Role.PRIMARY) {
+        // The real record remembers across a power cut what a volume was before its promotion.
+        boolean unused =
+                side.role == Role.IDLE && side.sync == Sync.SOLO && !side.written && !before.containsKey("served");
+        if (side.role != Role.PRIMARY && !unused) {
             return;
         }
         Part s = other(part);
@@ -324,15 +363,18 @@ final class Mirror {
                 s.side.is(Sync.CLEAN, s.node.wall());
             }
             close(s);
+        } else if (side.sync == Sync.LOST || (side.sync == Sync.REPLICATING && side.held)) {
+            side.is(Sync.LOST, side.linkLived); // Nothing was acknowledged without the replica.
         } else if (side.sync == Sync.SOLO && !side.written && before.containsKey("sync")) {
             Sync was = Sync.valueOf(before.getOrDefault("sync", "SOLO"));
             side.sync = was == Sync.REPLICATING ? Sync.LOST : was;
             String since = before.getOrDefault("since", "");
             side.since = since.isEmpty() ? side.since : java.util.Optional.of(java.time.Instant.parse(since));
-            side.earlier = Boolean.parseBoolean(before.get("earlier"));
+            side.earlier = unused || Boolean.parseBoolean(before.get("earlier"));
         } else {
             side.is(Sync.SOLO, part.node.wall());
         }
+        side.release();
         side.role = Role.IDLE;
         side.link = "";
     }
@@ -366,6 +408,7 @@ final class Mirror {
         receiver.side.peer = giver.name;
         giver.side.peer = receiver.name;
         receiver.side.written = false;
+        receiver.side.held = receiver.side.armed;
         receiver.side.is(Sync.REPLICATING, receiver.node.wall());
         giver.side.is(Sync.REPLICATING, giver.node.wall());
         stalledSince = -1;

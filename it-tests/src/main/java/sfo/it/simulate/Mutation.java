@@ -318,8 +318,8 @@ enum Mutation {
             if (!(input instanceof Input.Tick && memory.giver().state() instanceof GiverState.Permitted permitted)) {
                 return super.member(me, state, memory, now, input);
             }
-            GiverState expired =
-                    new GiverState.Expired(permitted.offer(), permitted.deadline(), Set.of(), false, false);
+            GiverState expired = new GiverState.Expired(
+                    permitted.offer(), permitted.deadline(), Set.of(), false, false, GiverState.Fence.NONE);
             GiverMemory giver = new GiverMemory(
                     expired, memory.giver().resendAt(), memory.giver().backupDueAt());
             return super.member(
@@ -372,7 +372,7 @@ enum Mutation {
         }
     }),
     /** takes one for dead that others hear on */
-    IGNORE_WHAT_OTHERS_TELL(new Core() {
+    IGNORE_WHAT_OTHERS_TELL(World.FIRST_WITH_SPARES, new Core() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Input alone = input;
@@ -573,14 +573,14 @@ enum Mutation {
         }
     }),
     /** fails over automatically from a primary that goes on alone at once */
-    AUTOMATE_WITHOUT_THE_HOLD(World.FIRST_AUTOMATIC, new Core() {
+    AUTOMATE_WITHOUT_THE_HOLD(World.FIRST_AUTOMATIC + World.WITH_TIMING_RULE, new Core() {
         @Override
         boolean holdsWrites() {
             return false;
         }
     }),
     /** resumes without waiting for the write hold */
-    RESUME_WITHOUT_THE_HOLD(World.FIRST_INTERRUPTED, new Core() {
+    RESUME_WITHOUT_THE_HOLD(World.FIRST_INTERRUPTED + World.WITH_TIMING_RULE, new Core() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             boolean failedHandOver = input instanceof Input.SagaEnded ended
@@ -592,7 +592,7 @@ enum Mutation {
         }
     }),
     /** fails over automatically however long fencing took */
-    AUTOMATE_AFTER_A_SLOW_FENCE(World.FIRST_INTERRUPTED, new Core() {
+    AUTOMATE_AFTER_A_SLOW_FENCE(World.FIRST_INTERRUPTED + World.WITH_TIMING_RULE, new Core() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             boolean vote = input instanceof Input.Received heard && heard.message() instanceof GroupMessage.Acknowledge;
@@ -675,7 +675,7 @@ enum Mutation {
         }
     }),
     /** trusts the wall clock for the time since replication stopped */
-    TRUST_A_CLOCK_THAT_WAS_SET_BACK(World.FIRST_AUTOMATIC, new Core() {
+    TRUST_A_CLOCK_THAT_WAS_SET_BACK(World.FIRST_AUTOMATIC + World.WITH_TIMING_RULE, new Core() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             ReplicaMemory undated = new ReplicaMemory(
@@ -687,7 +687,7 @@ enum Mutation {
         }
     }),
     /** takes a group back from a silent receiver without considering what it wrote alone */
-    TAKE_BACK_DESPITE_A_LOST_MIRROR(World.FIRST_INTERRUPTED, new Core() {
+    TAKE_BACK_DESPITE_A_LOST_MIRROR(World.FIRST_INTERRUPTED + World.WITH_TIMING_RULE, new Core() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Memory seen = input instanceof Input.ReceiverProbed
@@ -746,7 +746,13 @@ enum Mutation {
             ReplicationMachine.Result result = super.replication(self, group, memory, input);
             return new ReplicationMachine.Result(result.memory(), result.effects(), false);
         }
-    });
+    }),
+    /** acknowledges writes without the replica before a majority has recorded it as outdated */
+    ACKNOWLEDGE_BEFORE_THE_MAJORITY(World.FIRST_AUTOMATIC, VoteDefects.releasingEarly()),
+    /** records the replica as current before it is synchronous */
+    CLEAR_THE_RECORD_EARLY(World.FIRST_AUTOMATIC, VoteDefects.clearingEarly()),
+    /** elects a standby that a voter has recorded as outdated */
+    IGNORE_THE_RECORD_OF_A_VOTER(World.FIRST_AUTOMATIC, VoteDefects.ignoringRecords(GroupMessage.Propose.Basis.RECORD));
 
     @SuppressWarnings("ImmutableEnumChecker") // a core has no state
     final Core core;
@@ -798,11 +804,22 @@ enum Mutation {
                 b.mark(),
                 heard,
                 b.abstains(),
-                b.leased());
+                b.leased(),
+                b.leavesFor(),
+                b.autoStopped(),
+                b.replicas());
     }
 
     private static GroupState seeing(
             GroupState s, UnaryOperator<GroupDefinition> change, Optional<GroupEvent.AutoFailoverStopped> stop) {
+        return seeing(s, change, stop, s.replicasSettled());
+    }
+
+    static GroupState seeing(
+            GroupState s,
+            UnaryOperator<GroupDefinition> change,
+            Optional<GroupEvent.AutoFailoverStopped> stop,
+            boolean settled) {
         return new GroupState(
                 s.ordinal(),
                 s.definition().map(change),
@@ -822,6 +839,8 @@ enum Mutation {
                 s.unmirrored(),
                 s.skipped(),
                 stop,
+                s.replicas(),
+                settled,
                 s.destroyed());
     }
 
@@ -834,7 +853,16 @@ enum Mutation {
     private static Memory with(
             Memory m, ReplicaMemory replicas, LeaseMemory lease, GiverMemory giver, Optional<Operation> operation) {
         return new Memory(
-                m.liveness(), replicas, lease, m.monitor(), m.resume(), giver, m.receiver(), m.definedAt(), operation);
+                m.liveness(),
+                replicas,
+                m.vote(),
+                lease,
+                m.monitor(),
+                m.resume(),
+                giver,
+                m.receiver(),
+                m.definedAt(),
+                operation);
     }
 
     private static List<String> others(Member me, GroupState state) {

@@ -1,6 +1,5 @@
 package sfo.it.simulate;
 
-import sfo.agent.rules.member.failover.FailoverState;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -12,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.agent.rules.definition.DefinitionRules;
@@ -27,6 +27,7 @@ import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.Moment;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.failover.FailoverState;
 import sfo.agent.rules.member.replication.Assignment;
 import sfo.agent.rules.member.replication.MirrorInput;
 import sfo.agent.rules.readiness.LivenessRules;
@@ -47,6 +48,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.Target;
 import sfo.protocol.peer.GroupMessage;
+import sfo.protocol.peer.GroupMessage.Beat;
 
 /** An appliance's part in a group: what its journal, its agent and its host hold of it. Others may have none in it. */
 final class Part {
@@ -251,6 +253,10 @@ final class Part {
 
     /** Something is open that only an operator can end. */
     boolean needsOperator() {
+        return waits().isPresent();
+    }
+
+    Optional<Wait> waits() {
         boolean stuck = state.openOperation()
                 .map(id -> sagaState(id).ended())
                 .flatMap(ended -> ended)
@@ -262,11 +268,15 @@ final class Part {
         boolean forgot = standing() == Standing.UNCONFIRMED
                 && state.abstained().isPresent()
                 && !memory.resume().lastFailure().isEmpty();
-        return stuck
-                || forgot
-                || alone
-                || state.conflict().isPresent()
-                || memory.giver().undecided().isPresent();
+        Map<Wait, Boolean> causes = Map.of(
+                Wait.FAILED_ROLLBACK, stuck,
+                Wait.LOST_JOURNAL, forgot,
+                Wait.SPLIT_BRAIN, alone,
+                Wait.CONFLICTING_CLAIMS, state.conflict().isPresent(),
+                Wait.UNDECIDED_HANDOVER, memory.giver().undecided().isPresent());
+        return Stream.of(Wait.values())
+                .filter(cause -> causes.getOrDefault(cause, false))
+                .findFirst();
     }
 
     // --- what befalls its appliance
@@ -543,10 +553,19 @@ final class Part {
             }
             replication.take(new MirrorInput.AcceptLoss(a.accepted()));
         } else if (act instanceof MemberEffect.SetMirroring a) {
-            if (!a.enabled()) {
-                group.mirror.end(this);
+            Consumer<String> answer = error -> node.later(5 + world.dice(40), () -> {
+                if (!error.isEmpty()) {
+                    then.remove(a.requestId());
+                }
+                then(a.requestId());
+            });
+            if (a.enabled()) {
+                answer.accept("");
+            } else {
+                group.mirror.end(this, answer);
             }
-            node.later(5 + world.dice(40), () -> then(a.requestId()));
+        } else if (act instanceof MemberEffect.ReleaseWrites a) {
+            replication.take(new MirrorInput.Release(a.volume(), a.link(), a.discardable()));
         }
     }
 
@@ -583,8 +602,11 @@ final class Part {
         }
     }
 
-    private void send(String to, GroupMessage message) {
+    private void send(String to, GroupMessage sent) {
         Part other = group.on(to);
+        GroupMessage message = sent instanceof Beat beat && world.isBeforeUpgrade()
+                ? VoteDefects.copy(beat, beat.mirrors(), Optional.empty())
+                : sent;
         world.carry(node, other.node, () -> other.take(new Input.Received(message)));
     }
 

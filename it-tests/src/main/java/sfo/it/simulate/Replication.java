@@ -30,6 +30,14 @@ final class Replication {
     private static final BiConsumer<Replication, MirrorTask> TASKS = new Dispatch<MirrorTask, Replication>(
                     MirrorTask.class)
             .on(MirrorTask.Serve.class, (r, task) -> r.end(task, ""))
+            .on(MirrorTask.Arm.class, (r, task) -> {
+                r.part.side.armed = task.holds();
+                r.end(task, "");
+            })
+            .on(MirrorTask.Release.class, (r, task) -> {
+                r.mirror().release(r.part, task.link(), task.discardable());
+                r.end(task, "");
+            })
             .on(MirrorTask.Open.class, Replication::open)
             .on(MirrorTask.Connect.class, Replication::connect)
             .on(MirrorTask.Begin.class, (r, task) -> r.end(task, r.mirror().begin(r.part, task.request())))
@@ -60,6 +68,7 @@ final class Replication {
         noticed = Optional.empty();
         connecting = Optional.empty();
         part.side.connectingTo = "";
+        part.side.waiters = 0;
     }
 
     void take(MirrorInput input) {
@@ -151,8 +160,10 @@ final class Replication {
 
     private void endLinkIf(boolean applies, MirrorTask task) {
         if (applies && task instanceof MirrorTask.Drop) {
-            mirror().end(part);
-        } else if (applies) {
+            mirror().end(part, error -> end(task, error));
+            return;
+        }
+        if (applies) {
             mirror().close(part);
         }
         end(task, "");

@@ -6,6 +6,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Hold;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.plan.Facts;
@@ -43,6 +44,18 @@ final class Side {
     /** Whose claim may connect, while this side takes writes. */
     Claim offered = Claim.NONE;
 
+    /** Whether new links hold writes until they are released. On its disk. */
+    boolean armed;
+
+    /** Whether the last link was made to hold writes, and has not been released. */
+    boolean held;
+
+    /** Whether the primary has noticed the loss of a held link. */
+    boolean lost;
+
+    /** How many tasks wait for the release. */
+    int waiters;
+
     void is(Sync now, Instant at) {
         if (sync != now) {
             sync = now;
@@ -52,7 +65,23 @@ final class Side {
     }
 
     MirrorState state(String group, String volume) {
-        return new MirrorState(group, volume, role, claim, sync, since, earlier, 0, link, "");
+        return new MirrorState(group, volume, role, claim, lost ? Sync.BLOCKED : sync, since, earlier, 0, link, "")
+                .withHold(hold());
+    }
+
+    private Hold hold() {
+        if (held && (lost || waiters > 0)) {
+            return Hold.WAITING;
+        }
+        if (!armed) {
+            return held ? Hold.STALE : Hold.OFF;
+        }
+        return role != Role.PRIMARY || (held && sync == Sync.REPLICATING) ? Hold.ON : Hold.STALE;
+    }
+
+    void release() {
+        held = false;
+        lost = false;
     }
 
     Facts facts() {
@@ -71,10 +100,11 @@ final class Side {
     void powerCut() {
         if (role == Role.PRIMARY) {
             // as good as its replica, unless it was alone
-            is(sync == Sync.REPLICATING ? Sync.LOST : Sync.SOLO, linkLived);
+            is(sync == Sync.REPLICATING || sync == Sync.LOST ? Sync.LOST : Sync.SOLO, linkLived);
         } else if (sync == Sync.REPLICATING) {
             sync = Sync.LOST; // nobody knows when, but for since when it had been replicating
         }
+        release();
         earlier = true;
         role = Role.IDLE;
         link = "";

@@ -36,7 +36,7 @@ final class Simulation {
      * How a run ended.
      *
      * @param excused whether two servers, or lost writes, were for a while what an operator took upon himself
-     * @param unsettled whether it ended with a group that waits for an operator's decision
+     * @param waits why it ended with a group that waits for an operator's decision, if it did
      * @param violation empty if everything held
      */
     record Result(
@@ -47,7 +47,7 @@ final class Simulation {
             int automaticFailovers,
             int drills,
             boolean excused,
-            boolean unsettled,
+            Optional<Wait> waits,
             Optional<World.Violation> violation,
             List<World.Line> lines) {
         List<String> story() {
@@ -158,7 +158,7 @@ final class Simulation {
                 world.automaticFailovers,
                 world.drills,
                 world.excused,
-                world.unsettled,
+                world.waits,
                 violation,
                 world.story());
     }
@@ -266,7 +266,11 @@ final class Simulation {
                 part.types(planned(group, Requests.Planned.Kind.MAINTENANCE_ON, World.name(action.other())));
             case MAINTENANCE_OFF ->
                 part.types(planned(group, Requests.Planned.Kind.MAINTENANCE_OFF, World.name(action.other())));
-            case RESUME -> part.types(new OperatorRequest.Resume(Node.ROOT));
+            case RESUME ->
+                part.types(new OperatorRequest.Resume(
+                        Node.ROOT,
+                        List.of(),
+                        Optional.of("all others are off").filter(why -> action.number() % 2 == 0)));
             case RESOLVE -> {
                 if (part.needsOperator() || part.abstains()) {
                     part.group.excuse("resolve on " + node.name);

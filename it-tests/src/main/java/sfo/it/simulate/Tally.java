@@ -1,5 +1,7 @@
 package sfo.it.simulate;
 
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.LongAdder;
 
 /** Of many schedules, run side by side: how much they tried, and how often an operator's word stood in for an invariant. */
@@ -8,6 +10,8 @@ final class Tally {
     private final LongAdder events = new LongAdder();
     private final LongAdder excused = new LongAdder();
     private final LongAdder unsettled = new LongAdder();
+
+    private final Map<Wait, Long> causes = new ConcurrentSkipListMap<>();
 
     private final LongAdder automatic = new LongAdder();
     private final LongAdder drills = new LongAdder();
@@ -18,7 +22,10 @@ final class Tally {
         drills.add(result.drills());
         events.add(result.events());
         excused.add(result.excused() ? 1 : 0);
-        unsettled.add(result.unsettled() ? 1 : 0);
+        result.waits().ifPresent(cause -> {
+            unsettled.increment();
+            causes.merge(cause, 1L, Long::sum);
+        });
     }
 
     /** Part of the schedules that were on an operator's word for a while: 0 to 1. */
@@ -43,6 +50,7 @@ final class Tally {
     public String toString() {
         return "%d schedules, %d events; %d had an operator override, %d ended waiting for an operator"
                         .formatted(schedules.sum(), events.sum(), excused.sum(), unsettled.sum())
+                + (causes.isEmpty() ? "" : " " + causes)
                 + (automatic.sum() == 0 ? "" : "; " + automatic.sum() + " automatic failovers")
                 + (drills.sum() == 0 ? "" : "; " + drills.sum() + " drills");
     }

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.Set;
@@ -23,6 +24,9 @@ final class World {
     static final long FIRST_AUTOMATIC = 3_000_000_000L;
     static final long FIRST_INTERRUPTED = 4_000_000_000L;
     static final long WITH_UNITS_AND_DRILLS = 500_000_000L;
+    /** Of every 500 automatic schedules, those from this one on start with agents that lack the vote. */
+    static final long WITH_TIMING_RULE = 400;
+
     static final long FIRST_WITH_UNITS_AND_DRILLS = FIRST_WITH_SPARES + WITH_UNITS_AND_DRILLS;
     private static final Instant EPOCH = Instant.parse("2026-01-01T00:00:00Z");
     private static final int STORY_LINES = 400;
@@ -82,6 +86,9 @@ final class World {
 
     private final PriorityQueue<Event> events = new PriorityQueue<>();
     private final Deque<Line> story = new ArrayDeque<>();
+    /** In a fifth of the automatic schedules, the heartbeats lack the vote until this time, so the timing rule applies. */
+    private final long olderUntil;
+
     private long now;
     private long order;
     long steps;
@@ -89,8 +96,8 @@ final class World {
     int drills;
     /** Whether any group was on an operator's word for a while. */
     boolean excused;
-    /** Whether any group waits for an operator in the end. */
-    boolean unsettled;
+    /** Why a group waits for an operator in the end, if one does. */
+    Optional<Wait> waits = Optional.empty();
 
     World(Core core, long seed, int members) {
         this.core = core;
@@ -101,6 +108,7 @@ final class World {
         this.spares = seed >= FIRST_WITH_SPARES;
         this.automatic = seed >= FIRST_AUTOMATIC;
         this.fences = automatic && seed % 3 != 0;
+        this.olderUntil = automatic && seed % 500 >= WITH_TIMING_RULE ? (seed % 7 < 2 ? 40_000 : Long.MAX_VALUE) : 0;
         this.whole = isWhole(seed);
         this.groups = Group.all(this, seed, members);
         for (int i = 0; i < appliances(seed, members); i++) {
@@ -169,6 +177,10 @@ final class World {
 
     Node node(String name) {
         return nodes.get(name.charAt(0) - 'a');
+    }
+
+    boolean isBeforeUpgrade() {
+        return now < olderUntil;
     }
 
     // --- time

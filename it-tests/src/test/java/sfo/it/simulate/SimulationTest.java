@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongFunction;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -125,22 +126,61 @@ class SimulationTest {
         assertThat(Simulation.run(new Core(), seed).violation()).isEmpty();
     }
 
+    /** Moves the group from a to b, with a fault of b at each of 20 moments. Seeds that are 6 apart have the same kind of group. */
+    private static List<Simulation.Result> interruptedMoves(Core core, long seed, LongFunction<List<Action>> faults) {
+        return LongStream.range(55, 75)
+                .mapToObj(tenths -> Stream.concat(
+                                Stream.of(new Action(5_000, Action.Kind.MOVE, 0, 1, 0)),
+                                faults.apply(100 * tenths).stream())
+                        .toList())
+                .flatMap(story ->
+                        LongStream.of(seed, seed + 6, seed + 12).mapToObj(same -> Simulation.run(core, same, 2, story)))
+                .toList();
+    }
+
+    private static List<Action> cutOff(long at) {
+        return List.of(
+                new Action(at, Action.Kind.CUT_APART, 1, 0, 0),
+                new Action(at, Action.Kind.CUT_APART, 1, 2, 0),
+                new Action(70_000, Action.Kind.HEAL, 0, 0, 0));
+    }
+
+    private static boolean tells(Simulation.Result result, String text) {
+        return result.story().stream().anyMatch(line -> line.contains(text));
+    }
+
     /** The receiver still reaches its clients. Its permit outlasts the time for which it holds writes back. */
     @ParameterizedTest
+    @ValueSource(longs = {3_000_000_402L, 3_000_000_404L, 3_000_000_412L})
+    void underTheTimingRuleAGiverWaitsForAReceiverThatIsCutOff(long seed) {
+        assertThat(interruptedMoves(new Core(), seed, SimulationTest::cutOff))
+                .allMatch(result -> result.violation().isEmpty())
+                .anyMatch(result -> tells(result, "cannot determine whether"));
+    }
+
+    /** With a lease, with both, and with fence devices. */
+    @ParameterizedTest
     @ValueSource(longs = {3_000_000_000L, 3_000_000_002L, 3_000_000_004L})
-    void aReceiverThatIsCutOffDuringAMoveLosesNoWriteWithAutomaticFailover(long seed) {
-        int waited = 0;
-        for (long cut = 5_500; cut < 7_500; cut += 100) {
-            List<Action> story = List.of(
-                    new Action(5_000, Action.Kind.MOVE, 0, 1, 0),
-                    new Action(cut, Action.Kind.CUT_APART, 1, 0, 0),
-                    new Action(cut, Action.Kind.CUT_APART, 1, 2, 0),
-                    new Action(70_000, Action.Kind.HEAL, 0, 0, 0));
-            Simulation.Result result = Simulation.run(new Core(), seed, 2, story);
-            assertThat(result.violation()).as("cut at %d ms", cut).isEmpty();
-            waited += result.story().stream().anyMatch(line -> line.contains("cannot determine whether")) ? 1 : 0;
-        }
-        assertThat(waited).isPositive();
+    void underTheVoteAGiverTakesTheGroupBackFromAReceiverThatIsCutOff(long seed) {
+        assertThat(interruptedMoves(new Core(), seed, SimulationTest::cutOff))
+                .allMatch(
+                        result -> result.violation().isEmpty() && result.waits().isEmpty())
+                .anyMatch(result -> tells(result, "the handover permit expired, and b is confirmed down"));
+    }
+
+    @Test
+    void aGiverDoesNotTakeTheGroupBackFromAReceiverThatTheWitnessLetWriteAlone() {
+        long fenced = 3_000_000_004L;
+        LongFunction<List<Action>> faults = at -> List.of(
+                new Action(at, Action.Kind.CUT_APART, 1, 0, 0),
+                new Action(15_000, Action.Kind.POWER_CUT, 1, 0, 0),
+                new Action(70_000, Action.Kind.HEAL, 0, 0, 0));
+        assertThat(interruptedMoves(new Core(), fenced, faults))
+                .allMatch(result -> result.violation().isEmpty());
+        Core careless = VoteDefects.ignoringRecords(GroupMessage.Propose.Basis.HANDOVER);
+        assertThat(interruptedMoves(careless, fenced, faults))
+                .anyMatch(result ->
+                        result.violation().filter(v -> v.invariant.equals("I4")).isPresent());
     }
 
     /** The standby's agent is down while the primary goes on alone. Its clock later passes the time of the loss again. */
@@ -287,17 +327,13 @@ class SimulationTest {
                     new Action(5_000, Action.Kind.DIES_AS_IT_OPENS, 1, 0, (int) seed + 10),
                     new Action(20_000, Action.Kind.FAILOVER, 1, 0, 0),
                     new Action(60_000, Action.Kind.POWER_ON, 0, 1, 0));
-            assertThat(Simulation.run(new Core(), seed, 2, story).violation())
-                    .as("seed %d", seed)
-                    .isEmpty();
-            lost += Simulation.run(Mutation.FORGET_THAT_IT_MAY_HAVE_BEEN_OPEN.core, seed, 2, story)
-                            .violation()
-                            .filter(v -> v.invariant.equals("I4"))
-                            .isPresent()
-                    ? 1
-                    : 0;
+            Simulation.Result correct = Simulation.run(new Core(), seed, 2, story);
+            assertThat(correct.violation()).as("seed %d", seed).isEmpty();
+            assertThat(correct.waits()).as("seed %d", seed).isEmpty();
+            Simulation.Result broken = Simulation.run(Mutation.FORGET_THAT_IT_MAY_HAVE_BEEN_OPEN.core, seed, 2, story);
+            lost += broken.violation().isPresent() || broken.waits().equals(Optional.of(Wait.SPLIT_BRAIN)) ? 1 : 0;
         }
-        // if it were given back, as from a failover that never opened
+        // If the claim were given back, the writes would be lost or left in a split brain.
         assertThat(lost).isPositive();
     }
 

@@ -36,10 +36,13 @@ import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.lease.LeaseState;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.member.liveness.PeerState;
+import sfo.agent.rules.member.replication.LocalReplicas;
 import sfo.agent.rules.member.replication.MirrorInput;
 import sfo.agent.rules.member.replication.PrimaryState;
+import sfo.agent.rules.member.replication.ReplicaVote;
 import sfo.agent.rules.member.replication.ReplicationMachine;
 import sfo.agent.rules.member.replication.ReplicationMemory;
+import sfo.agent.rules.member.replication.VoteState;
 import sfo.agent.rules.member.serving.ResumeState;
 import sfo.protocol.events.GroupEvent;
 
@@ -60,7 +63,8 @@ class StateDiagramsTest {
         RESUME(IDLE, ResumeState.class),
         HANDOVER(IDLE, PreparationState.class, GiverState.class),
         CHANGE(IDLE, ChangeState.class),
-        REPLICATION("INACTIVE", PrimaryState.class);
+        REPLICATION("INACTIVE", PrimaryState.class),
+        VOTE("", VoteState.class);
 
         private final String rest;
 
@@ -143,8 +147,13 @@ class StateDiagramsTest {
             DecisionContext context = new DecisionContext(me, state, memory.operation(), now, signal -> {});
             LivenessMachine liveness = new LivenessMachine(context, memory.liveness());
             LeaseMachine lease = new LeaseMachine(context, memory.lease(), liveness);
+            ReplicaVote vote = new ReplicaVote(
+                    context, memory.vote(), liveness, new LocalReplicas(context, memory.replicas(), liveness));
+            if (context.ownsClaim()) {
+                note(Machine.VOTE, me, context.claim().tag(), vote.state().name());
+            }
             ElectionMachine election =
-                    new ElectionMachine(context, liveness, lease, new Claims(context, liveness, lease));
+                    new ElectionMachine(context, liveness, lease, new Claims(context, liveness, vote, lease));
             memory.liveness()
                     .responses()
                     .keySet()

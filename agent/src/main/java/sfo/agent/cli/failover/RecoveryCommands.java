@@ -2,6 +2,7 @@ package sfo.agent.cli.failover;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -14,6 +15,7 @@ import sfo.agent.rules.definition.SkipRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
+import sfo.protocol.model.Invalid;
 
 /** The subcommands that accompany a failover: check, plan, undo, resume and resolve. */
 final class RecoveryCommands {
@@ -145,13 +147,28 @@ final class RecoveryCommands {
         @Mixin
         Skip skip = new Skip();
 
+        @Option(
+                names = "--override",
+                paramLabel = "TEXT",
+                description =
+                        "Continue although no majority has recorded that the standby's replicas are outdated (WRITES-HELD)."
+                                + " TEXT is recorded and shown until you run sfo resolve."
+                                + " If the standby takes over before it has learned of this, the new writes are missing there.")
+        @Nullable
+        String override;
+
         @Override
         protected Answer run() {
+            if (override != null && override.isBlank()) {
+                throw new Invalid("--override", override, "a written reason, for the history");
+            }
             String name = group(group);
             return follow(
                     "resume",
                     name,
-                    news -> operations().failovers().resume(name, skip.resolve(this, name), operator(), news));
+                    news -> operations()
+                            .failovers()
+                            .resume(name, skip.resolve(this, name), Optional.ofNullable(override), operator(), news));
         }
     }
 

@@ -22,7 +22,7 @@ import sfo.protocol.model.ServiceRun;
 public record AlertRules(int volumeFullPercent, Duration backupInterval) {
     private static final Duration CERTIFICATE_NOTICE = Duration.ofDays(30);
     private static final Predicate<Reason> NOT_SERVED =
-            ReasonCode.anyOf(ReasonCode.NOT_SERVED, ReasonCode.RESOURCE_OFFLINE);
+            ReasonCode.anyOf(ReasonCode.NOT_SERVED, ReasonCode.RESOURCE_OFFLINE, ReasonCode.WRITES_HELD);
     private static final int REASONS_SHOWN = 5;
 
     /** A group's heartbeats tell within seconds. The cluster's slower view covers appliances that share no group. */

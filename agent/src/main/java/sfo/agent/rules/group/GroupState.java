@@ -13,6 +13,7 @@ import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.ReplicaRecord;
 
 /**
  * One appliance's stored state for one group.
@@ -31,6 +32,8 @@ import sfo.protocol.model.GroupDefinition;
  * @param unmirrored volumes for which an operator disabled mirroring while this appliance serves them
  * @param skipped resources that an operator wants left offline until the group moves
  * @param autoStop see {@link #autoStopped}
+ * @param replicas the stored record of the replicas (ADR 0011)
+ * @param replicasSettled on the owner of the claim, whether a majority has stored that record or an equivalent one
  * @param returnsTo the appliance that gets the claim back if the open operation fails
  * @param operations ids of all sagas, oldest first
  */
@@ -53,6 +56,8 @@ public record GroupState(
         Set<String> unmirrored,
         List<String> skipped,
         Optional<GroupEvent.AutoFailoverStopped> autoStop,
+        ReplicaRecord replicas,
+        boolean replicasSettled,
         boolean destroyed) {
     public static final GroupState EMPTY = new GroupState(
             0,
@@ -73,6 +78,8 @@ public record GroupState(
             Set.of(),
             List.of(),
             Optional.empty(),
+            ReplicaRecord.NONE,
+            true,
             false);
 
     /** Where events are missing before this one, a claim that was acknowledged may be among them. */
@@ -135,7 +142,12 @@ public record GroupState(
             next.skipped = e.resources();
         } else if (event instanceof GroupEvent.AutoFailoverStopped e) {
             next.autoStop = Optional.of(e);
+        } else if (event instanceof GroupEvent.ReplicaRecorded e) {
+            next.replicas = e.replicas();
+            next.replicasSettled = e.settled();
         } else if (event instanceof GroupEvent.Destroyed) {
+            next.replicas = ReplicaRecord.NONE;
+            next.replicasSettled = true;
             next.serveNothing();
             next.destroyed = true;
         } else if (!(event instanceof GroupEvent.Compacted)) {
@@ -176,6 +188,8 @@ public record GroupState(
         private Set<String> unmirrored;
         private List<String> skipped;
         private Optional<GroupEvent.AutoFailoverStopped> autoStop;
+        private ReplicaRecord replicas;
+        private boolean replicasSettled;
         private boolean destroyed;
 
         Draft(GroupState from) {
@@ -197,6 +211,8 @@ public record GroupState(
             unmirrored = from.unmirrored;
             skipped = from.skipped;
             autoStop = from.autoStop;
+            replicas = from.replicas;
+            replicasSettled = from.replicasSettled;
             destroyed = from.destroyed;
         }
 
@@ -225,6 +241,8 @@ public record GroupState(
                     unmirrored,
                     skipped,
                     autoStop,
+                    replicas,
+                    replicasSettled,
                     destroyed);
         }
     }
@@ -236,6 +254,11 @@ public record GroupState(
         return autoStop.filter(stop -> since.equals(Optional.of(stop.since())))
                 .map(GroupEvent.AutoFailoverStopped::why)
                 .orElse("");
+    }
+
+    /** Whether no standby can be elected without accepting loss, or the vote is not in use (ADR 0011). */
+    public boolean mayWriteAlone() {
+        return replicas.isOutdated() && replicasSettled;
     }
 
     public long version() {

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import sfo.agent.rules.readiness.AccountRules;
+import sfo.agent.rules.readiness.VoteRules;
 import sfo.protocol.control.Views.PassedCheck;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
@@ -37,7 +38,7 @@ public final class PassedChecks {
         SHARES("shares", "NOT-SERVED", "RESOURCE-OFFLINE", "SHARE-", "NFS-"),
         BOOT("boot settings", "STARTED-AT-BOOT"),
         CERTIFICATES("certificates", "CERTIFICATE-"),
-        QUORUM("quorum", "MEMBER-SILENT", "WITNESS-", "TERMS-CHANGE", "NO-MAJORITY"),
+        QUORUM("quorum", "MEMBER-SILENT", "WITNESS-", "TERMS-CHANGE", "NO-MAJORITY", "WRITES-HELD"),
         FENCING("fencing", "FENCE-", "LEASE-");
 
         private final String label;
@@ -74,6 +75,10 @@ public final class PassedChecks {
         boolean complete = surveyed.containsAll(subjects) && !ReasonCode.CHECK_INCOMPLETE.isIn(reasons);
         if (complete) {
             checks.surveyed(known, group, self, subjects, active);
+        }
+        if (!group.mirroredVolumes().isEmpty()) {
+            checks.passed.add(new PassedCheck(
+                    "replica rule", VoteRules.describe(group, known.state().replicas())));
         }
         checks.add(Area.BOOT, self + " does not start the group's resources itself");
         if (active) {

@@ -78,15 +78,24 @@ final class Heartbeats {
         m.replicas.stopAnnounced();
         m.standby.poll();
         m.failover.beginIfDue();
-        m.election.catchUp();
+        m.resume.pollVote();
+        if (m.election.catchUp()) {
+            m.vote.onCaughtUp();
+        }
     }
 
     private static void conclude(Machines m, Beat beat) {
         DecisionContext context = m.context;
         Claim highest = beat.claim().compareTo(context.claim()) > 0 ? beat.claim() : context.claim();
         long confirmations = highest.appliance().equals(context.self()) ? m.election.confirmations(highest) : 0;
-        GroupRules.onBeat(context.journal(), context.self(), context.me().boot(), m.giver.permit(), beat, confirmations)
-                .forEach(conclusion -> CONCLUSIONS.accept(new Sender(m, beat.from()), conclusion));
+        for (Conclusion conclusion : GroupRules.onBeat(
+                context.journal(), context.self(), context.me().boot(), m.giver.permit(), beat, confirmations)) {
+            if (conclusion instanceof Conclusion.Confirmed) {
+                m.vote.onHeartbeat(beat); // A resume depends on the record, which depends on the claim.
+            }
+            CONCLUSIONS.accept(new Sender(m, beat.from()), conclusion);
+        }
+        m.vote.onHeartbeat(beat);
     }
 
     /**
@@ -170,6 +179,7 @@ final class Heartbeats {
                 context.journal().abstains() || !m.lease.mayConfirm(),
                 active && m.lease.announcesBound(),
                 m.preparation.destination(),
-                AutomaticFailover.stopReason(context.journal()));
+                AutomaticFailover.stopReason(context.journal()),
+                Optional.of(context.journal().replicas()));
     }
 }

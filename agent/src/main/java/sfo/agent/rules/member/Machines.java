@@ -21,6 +21,7 @@ import sfo.agent.rules.member.handover.HandoverReceiver;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.member.replication.LocalReplicas;
+import sfo.agent.rules.member.replication.ReplicaVote;
 import sfo.agent.rules.member.serving.ResumeMachine;
 import sfo.agent.rules.member.serving.Sagas;
 import sfo.agent.rules.member.serving.ServiceMonitor;
@@ -32,6 +33,7 @@ final class Machines {
     final CurrentOperation operation;
     final LivenessMachine liveness;
     final LocalReplicas replicas;
+    final ReplicaVote vote;
     final LeaseMachine lease;
     final Claims claims;
     final ElectionMachine election;
@@ -57,15 +59,16 @@ final class Machines {
         definedAt = memory.definedAt();
         liveness = new LivenessMachine(context, memory.liveness());
         replicas = new LocalReplicas(context, memory.replicas(), liveness);
+        vote = new ReplicaVote(context, memory.vote(), liveness, replicas);
         lease = new LeaseMachine(context, memory.lease(), liveness);
-        claims = new Claims(context, liveness, lease);
+        claims = new Claims(context, liveness, vote, lease);
         election = new ElectionMachine(context, liveness, lease, claims);
         sagas = new Sagas(context, liveness);
         monitor = new ServiceMonitor(context, memory.monitor());
-        resume = new ResumeMachine(context, memory.resume(), replicas, lease, claims, election, sagas, monitor);
+        resume = new ResumeMachine(context, memory.resume(), replicas, vote, lease, claims, election, sagas, monitor);
         definitions = new DefinitionReceiver(context, lease, claims, election, sagas);
         standby = new StandbyChange(context, liveness, replicas);
-        change = new ChangeMachine(context, definedAt, liveness, claims, sagas, monitor, resume, standby);
+        change = new ChangeMachine(context, definedAt, liveness, vote, claims, sagas, monitor, resume, standby);
         preparation = new HandoverPreparation(context, liveness, replicas, sagas, standby);
         giver = new HandoverGiver(context, memory.giver(), liveness, replicas, lease, claims, election);
         receiver = new HandoverReceiver(context, memory.receiver(), lease, claims, sagas);
@@ -80,6 +83,7 @@ final class Machines {
         return new Memory(
                 liveness.memory(),
                 replicas.memory(),
+                vote.memory(),
                 lease.memory(),
                 monitor.memory(),
                 resume.memory(),

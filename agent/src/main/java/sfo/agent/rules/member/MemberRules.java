@@ -50,9 +50,9 @@ public final class MemberRules {
             .on(Input.Mirrors.class, (m, in) -> onMirrors(m, in.states()))
             .on(Input.Connected.class, (m, in) -> m.liveness.onConnections(in.connections()))
             .on(Input.HeartbeatMissed.class, (m, in) -> m.liveness.probe(in.appliance()))
-            .on(Input.Probed.class, (m, in) -> m.liveness.onProbed(in, m.replicas.areLossTimesTrustworthy(in.at())))
+            .on(Input.Probed.class, (m, in) -> m.liveness.onProbed(in, m.replicas.isProofUsable(in.at())))
             .on(Input.Assessed.class, OperatorRequests::onAssessed)
-            .on(Input.Fenced.class, (m, in) -> m.failover.onFenced(in))
+            .on(Input.Fenced.class, MemberRules::onFenced)
             .on(Input.PeerClaims.class, (m, in) -> m.resume.onPeerClaims(in))
             .on(Input.MountsInspected.class, (m, in) -> m.preparation.onMountsInspected(in))
             .on(Input.SagaWantsHandOver.class, (m, in) -> m.giver.onReleased(in))
@@ -83,6 +83,7 @@ public final class MemberRules {
     public static Decision on(Member me, GroupState journal, Memory memory, Moment now, Input input) {
         Machines m = new Machines(me, journal, memory, now, SIGNALS);
         INPUTS.accept(m, input);
+        m.vote.poll();
         List<MemberEffect> effects = new ArrayList<>();
         if (!m.context.events().isEmpty()) {
             // A change of the journal is announced before any other effect.
@@ -115,6 +116,11 @@ public final class MemberRules {
         m.giver.onVote(answer);
     }
 
+    private static void onFenced(Machines m, Input.Fenced result) {
+        m.failover.onFenced(result);
+        m.giver.onFenced(result);
+    }
+
     private static void onTick(Machines m) {
         Heartbeats.onTick(m);
         m.giver.onTick();
@@ -122,6 +128,7 @@ public final class MemberRules {
         m.failover.requestVotes();
         m.monitor.onTick();
         m.replicas.stopAnnounced();
+        m.vote.onTick();
         m.forwarding.onTick();
         m.standby.onTick();
         m.failover.beginIfDue();
@@ -147,6 +154,7 @@ public final class MemberRules {
 
     /** What the operation in progress waits for may have happened, or timed out. */
     private static void pollOperation(Machines m) {
+        m.vote.poll(); // A handover that starts now should find its receiver recorded as current.
         m.change.poll();
         m.resume.poll();
         m.failover.poll();

@@ -35,7 +35,7 @@ public final class MemberStatus {
         }
         Standing standing = GroupRules.standing(journal, me.self(), me.boot());
         if (standing == Standing.UNCONFIRMED) {
-            return waitsToResume(me, memory);
+            return waitsToResume(me, journal, memory);
         }
         if (standing == Standing.HOLDS
                 && journal.definition().filter(GroupDefinition::gated).isPresent()
@@ -51,7 +51,7 @@ public final class MemberStatus {
                 .orElse("");
     }
 
-    private static String waitsToResume(Member me, Memory memory) {
+    private static String waitsToResume(Member me, GroupState journal, Memory memory) {
         Optional<Beat> diverged = memory.liveness().heartbeats().values().stream()
                 .filter(beat -> !GroupRules.hasNothingAlone(beat))
                 .findFirst();
@@ -65,7 +65,8 @@ public final class MemberStatus {
                     + "; the agent retries at increasing intervals; to retry now, run: sfo resume " + me.group();
         }
         return "for another member to confirm that " + me.self()
-                + " is still the active appliance; if all other members are down, run: sfo resume " + me.group();
+                + " is still the active appliance; if all other members are down, run: sfo resume " + me.group()
+                + (journal.mayWriteAlone() ? "" : " --override \"REASON\"");
     }
 
     /** What keeps automatic failover from running although it is turned on, on this appliance and on those that respond. */

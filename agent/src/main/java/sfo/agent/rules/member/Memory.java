@@ -7,6 +7,7 @@ import sfo.agent.rules.member.handover.ReceiverMemory;
 import sfo.agent.rules.member.lease.LeaseMemory;
 import sfo.agent.rules.member.liveness.LivenessMemory;
 import sfo.agent.rules.member.replication.ReplicaMemory;
+import sfo.agent.rules.member.replication.VoteMemory;
 import sfo.agent.rules.member.serving.MonitorMemory;
 import sfo.agent.rules.member.serving.ResumeMemory;
 
@@ -18,6 +19,7 @@ import sfo.agent.rules.member.serving.ResumeMemory;
 public record Memory(
         LivenessMemory liveness,
         ReplicaMemory replicas,
+        VoteMemory vote,
         LeaseMemory lease,
         MonitorMemory monitor,
         ResumeMemory resume,
@@ -30,6 +32,7 @@ public record Memory(
         return new Memory(
                 LivenessMemory.EMPTY,
                 ReplicaMemory.EMPTY,
+                VoteMemory.EMPTY,
                 LeaseMemory.fresh(nanos),
                 MonitorMemory.fresh(nanos),
                 ResumeMemory.fresh(nanos),

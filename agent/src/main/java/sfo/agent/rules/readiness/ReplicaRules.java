@@ -31,7 +31,7 @@ public final class ReplicaRules {
                 .toList();
     }
 
-    private static boolean confirms(MirrorState replica, MirrorState primary) {
+    public static boolean confirms(MirrorState replica, MirrorState primary) {
         return replica.volume().equals(primary.volume())
                 && replica.link().equals(primary.link())
                 && replica.role() == MirrorState.Role.SECONDARY

@@ -152,6 +152,9 @@ public final class UndoRules {
                     "to check the other voters, run: sfo members; to cancel the change, specify the old settings again with: sfo group set "
                             + group.name()));
         }
+        if (mirrors.stream().anyMatch(state -> state.has(MirrorState.Hold.WAITING))) {
+            reasons.add(VoteRules.held(group.name()));
+        }
         for (MirrorState state : mirrors) {
             if (state.sync() != Sync.REPLICATING) {
                 reasons.add(ReasonCode.MIRROR_BEHIND.lossy(

@@ -45,10 +45,23 @@ class PassedChecksTest {
     void eachRoleListsOnlyTheChecksThatItRuns() {
         assertThat(passed("a", BOTH, List.of("b")))
                 .containsExactlyInAnyOrder(
-                        "replicas", "network", "tools", "certificates", "boot settings", "shares", "quorum");
+                        "replicas",
+                        "network",
+                        "tools",
+                        "certificates",
+                        "replica rule",
+                        "boot settings",
+                        "shares",
+                        "quorum");
         assertThat(passed("b", BOTH, List.of()))
                 .containsExactlyInAnyOrder(
-                        "replicas", "network", "tools", "certificates", "boot settings", "config backup");
+                        "replicas",
+                        "network",
+                        "tools",
+                        "certificates",
+                        "replica rule",
+                        "boot settings",
+                        "config backup");
         assertThat(passed("w", BOTH, List.of("a"))).isEmpty();
     }
 
@@ -72,8 +85,9 @@ class PassedChecksTest {
 
     @Test
     void anIncompleteCheckIsNotPassed() {
-        assertThat(passed("b", BOTH, List.of(), "CHECK-INCOMPLETE")).containsExactly("boot settings", "config backup");
-        assertThat(passed("a", List.of("a"), List.of())).containsExactly("boot settings");
+        assertThat(passed("b", BOTH, List.of(), "CHECK-INCOMPLETE"))
+                .containsExactly("replica rule", "boot settings", "config backup");
+        assertThat(passed("a", List.of("a"), List.of())).containsExactly("replica rule", "boot settings");
     }
 
     @Test

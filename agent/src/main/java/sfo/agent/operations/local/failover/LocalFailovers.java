@@ -88,8 +88,9 @@ public final class LocalFailovers implements FailoverOperations {
     }
 
     @Override
-    public CompletionStage<Answer> resume(String group, List<String> skip, Operator by, Consumer<Progress> progress) {
-        return access.wish(group, false, new OperatorRequest.Resume(by, skip), progress)
+    public CompletionStage<Answer> resume(
+            String group, List<String> skip, Optional<String> override, Operator by, Consumer<Progress> progress) {
+        return access.wish(group, false, new OperatorRequest.Resume(by, skip, override), progress)
                 .thenCompose(answer -> health.withOffline(group, answer));
     }
 

@@ -9,6 +9,7 @@ import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.member.election.Claims;
 import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.agent.rules.member.replication.ReplicaVote;
 import sfo.agent.rules.member.serving.ResumeMachine;
 import sfo.agent.rules.member.serving.Sagas;
 import sfo.agent.rules.member.serving.ServiceMonitor;
@@ -43,6 +44,7 @@ public final class ChangeMachine {
             DecisionContext context,
             long definedAt,
             LivenessMachine liveness,
+            ReplicaVote vote,
             Claims claims,
             Sagas sagas,
             ServiceMonitor monitor,
@@ -53,7 +55,7 @@ public final class ChangeMachine {
         this.lifecycle = new GroupLifecycle(context, claims, sagas);
         this.resources = new ResourceChange(context, sagas, monitor);
         this.addresses = new AddressChange(context, resources);
-        this.quorum = new QuorumChange(context, definedAt, liveness, resources);
+        this.quorum = new QuorumChange(context, definedAt, liveness, vote, resources);
         this.offline = new OfflineChange(context, liveness, resume);
         this.standby = standby;
     }

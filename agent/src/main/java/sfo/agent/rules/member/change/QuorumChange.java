@@ -11,6 +11,7 @@ import sfo.agent.rules.member.core.CurrentOperation;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.agent.rules.member.replication.ReplicaVote;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests.Operator;
@@ -36,9 +37,16 @@ final class QuorumChange {
     private final CurrentOperation operation;
     private final long definedAt;
     private final LivenessMachine liveness;
+    private final ReplicaVote vote;
     private final ResourceChange resources;
 
-    QuorumChange(DecisionContext context, long definedAt, LivenessMachine liveness, ResourceChange resources) {
+    QuorumChange(
+            DecisionContext context,
+            long definedAt,
+            LivenessMachine liveness,
+            ReplicaVote vote,
+            ResourceChange resources) {
+        this.vote = vote;
         this.context = context;
         this.operation = context.operation();
         this.definedAt = definedAt;
@@ -124,9 +132,10 @@ final class QuorumChange {
         return shortened ? LeaseRules.lasts(old.get()) : Duration.ZERO;
     }
 
+    /** The new voters must also have the record of the replicas, or they could elect an outdated one (ADR 0011). */
     private Set<String> informed() {
         return liveness.selfAnd(
-                beat -> beat.definitionVersion() >= context.journal().version());
+                beat -> beat.definitionVersion() >= context.journal().version() && vote.isKnownTo(beat));
     }
 
     private String votersOutside(Set<String> voters) {

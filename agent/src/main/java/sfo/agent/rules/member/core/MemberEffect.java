@@ -84,6 +84,13 @@ public sealed interface MemberEffect {
     /** Ends a volume's mirror if it still uses this link, even if writes are waiting for it. */
     record DropMirror(Volume volume, String link) implements MemberEffect {}
 
+    /**
+     * Lets the writes that are held for this link complete without the replica (ADR 0011).
+     *
+     * @param discardable whether no client can learn of them, so that they do not count as diverged
+     */
+    record ReleaseWrites(Volume volume, String link, boolean discardable) implements MemberEffect {}
+
     /** {@link Input.Wake} follows after this time, unless another of these replaces it. */
     record WakeIn(long millis) implements MemberEffect {}
 

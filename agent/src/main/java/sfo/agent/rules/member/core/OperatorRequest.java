@@ -54,10 +54,15 @@ public sealed interface OperatorRequest {
         }
     }
 
-    /** @param skip the resources to leave offline */
-    record Resume(Operator by, List<String> skip) implements OperatorRequest {
+    /**
+     * Serves the group again, or releases its held writes.
+     *
+     * @param skip the resources to leave offline
+     * @param override why writes may continue although no majority has recorded the replicas as outdated
+     */
+    record Resume(Operator by, List<String> skip, Optional<String> override) implements OperatorRequest {
         public Resume(Operator by) {
-            this(by, List.of());
+            this(by, List.of(), Optional.empty());
         }
     }
 

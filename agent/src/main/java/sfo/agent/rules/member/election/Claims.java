@@ -5,7 +5,9 @@ import java.util.List;
 import sfo.agent.rules.group.LeaseRules;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.lease.LeaseMachine;
+import sfo.agent.rules.member.lease.LeaseState;
 import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.agent.rules.member.replication.ReplicaVote;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
@@ -15,9 +17,11 @@ import sfo.protocol.model.MirrorState;
 public final class Claims {
     private final DecisionContext context;
     private final LivenessMachine liveness;
+    private final ReplicaVote vote;
     private final LeaseMachine lease;
 
-    public Claims(DecisionContext context, LivenessMachine liveness, LeaseMachine lease) {
+    public Claims(DecisionContext context, LivenessMachine liveness, ReplicaVote vote, LeaseMachine lease) {
+        this.vote = vote;
         this.context = context;
         this.liveness = liveness;
         this.lease = lease;
@@ -36,6 +40,7 @@ public final class Claims {
 
     /** Stores a claim that this appliance has made or was permitted. */
     public void store(Claim claim, String why) {
+        vote.onClaim(claim, lease.state() == LeaseState.EXPIRED, lease.expiryWait());
         context.store((n, at) -> new GroupEvent.ClaimKnown(n, claim, why, at));
         liveness.expectHeartbeat(claim.appliance()); // The owner may fail before its first heartbeat.
     }

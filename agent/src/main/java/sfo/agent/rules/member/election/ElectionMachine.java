@@ -3,6 +3,7 @@ package sfo.agent.rules.member.election;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -10,12 +11,14 @@ import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.agent.rules.readiness.VoteRules;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Terms;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
+import sfo.protocol.peer.GroupMessage.Propose.Basis;
 
 /** Grants and requests votes. The election's state is the journal, and a candidate's {@link Ballot}. */
 public final class ElectionMachine {
@@ -43,7 +46,7 @@ public final class ElectionMachine {
 
     // The voter
 
-    /** A vote is granted if all seven conditions hold. They keep two appliances from being active at once (I1). */
+    /** A vote is granted if all eight conditions hold. The first seven keep two appliances from being active at once (I1). */
     public Vote vote(GroupMessage.Propose proposal) {
         return switch (state()) {
             // 1. The voter remembers every vote that it has granted.
@@ -77,7 +80,14 @@ public final class ElectionMachine {
         // 7. The claim is above every other claim that the voter knows.
         boolean highest =
                 proposal.claim().outranks(context.claim()) || proposal.claim().equals(context.claim());
-        return highest ? Vote.GRANTED : Vote.OUTRANKED;
+        if (!highest) {
+            return Vote.OUTRANKED;
+        }
+        // 8. The voter's record agrees that the candidate's replica is current, if the candidate relies on that (I4).
+        return proposal.basis().stream()
+                        .allMatch(basis -> VoteRules.vouches(context.journal().replicas(), proposal.from(), basis))
+                ? Vote.GRANTED
+                : Vote.REPLICA_OUTDATED;
     }
 
     private boolean hasOnlyMembers() {
@@ -108,7 +118,11 @@ public final class ElectionMachine {
         context.send(
                 proposal.from(),
                 new GroupMessage.Acknowledge(
-                        context.self(), context.group(), proposal.claim(), conceal ? Claim.NONE : context.claim()));
+                        context.self(),
+                        context.group(),
+                        proposal.claim(),
+                        conceal ? Claim.NONE : context.claim(),
+                        Optional.of(context.journal().replicas()).filter(record -> !record.isNone())));
     }
 
     // The candidate
@@ -125,13 +139,14 @@ public final class ElectionMachine {
                                 context.group(),
                                 ballot.claim(),
                                 ballot.group().version(),
-                                mark));
+                                mark,
+                                ballot.basis()));
             }
         }
     }
 
-    public void requestVotes(Claim claim) {
-        requestVotes(new Ballot(context.definition(), claim, Map.of()));
+    public void requestVotes(Claim claim, Optional<Basis> basis) {
+        requestVotes(new Ballot(context.definition(), claim, basis, Map.of()));
     }
 
     /** The voters that have granted the claim. */
@@ -175,11 +190,12 @@ public final class ElectionMachine {
                 + " until it has heard from all other members: " + why);
     }
 
-    /** Whatever this appliance has forgotten, one of the others knows. So it votes again once it has heard them all. */
-    public void catchUp() {
+    /** Whatever this appliance has forgotten, one of the others knows. So it votes again once it has heard them all.
+     * Returns whether it has just done so. */
+    public boolean catchUp() {
         if (!context.journal().abstains()
                 || !liveness.selfAnd(liveness::isFresh).containsAll(context.otherVoters())) {
-            return;
+            return false;
         }
         long newest = liveness.heartbeats().stream()
                 .mapToLong(Beat::definitionVersion)
@@ -191,6 +207,7 @@ public final class ElectionMachine {
         if (newest <= context.journal().version()) {
             endAbstention("heard from " + String.join(", ", context.otherVoters()));
         }
+        return !context.journal().abstains();
     }
 
     public void endAbstention(String why) {

@@ -9,7 +9,8 @@ public enum Vote {
     OTHER_DEFINITION,
     STALE,
     ACTIVE_MAY_SERVE,
-    OUTRANKED;
+    OUTRANKED,
+    REPLICA_OUTDATED;
 
     /** Whether a voter that is itself a candidate must give up. */
     public boolean endsCandidacy() {

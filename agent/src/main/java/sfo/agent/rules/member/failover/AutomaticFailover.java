@@ -19,6 +19,7 @@ import sfo.agent.rules.member.liveness.PeerState;
 import sfo.agent.rules.member.replication.LocalReplicas;
 import sfo.agent.rules.member.serving.ResumeMachine;
 import sfo.agent.rules.readiness.MaintenanceRules;
+import sfo.agent.rules.readiness.VoteRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
@@ -79,7 +80,9 @@ public final class AutomaticFailover {
             return Optional.empty();
         }
         int rank = successors(active).indexOf(context.self());
-        Optional<Long> lastNewsAt = liveness.lastNewsAt(active);
+        // After a power failure of the whole site, this agent has never heard from the active appliance.
+        Optional<Long> lastNewsAt = liveness.lastNewsAt(active)
+                .or(() -> Optional.of(resume.memory().idleSince()).filter(start -> isDecidedByVote()));
         if (rank < 0 || lastNewsAt.isEmpty()) {
             return Optional.empty();
         }
@@ -120,6 +123,7 @@ public final class AutomaticFailover {
                 && journal.conflict().isEmpty()
                 && !journal.abstains()
                 && group.former().isEmpty()
+                && replicas.replicated().count() == group.mirroredVolumes().size()
                 && ProtectionRules.againstAutoFailover(group).isEmpty()
                 && (LeaseRules.binds(group) || context.me().fenceAgent(active).isPresent());
     }
@@ -130,6 +134,10 @@ public final class AutomaticFailover {
                         && (member.equals(context.self())
                                 || liveness.heartbeat(member).isPresent()))
                 .toList();
+    }
+
+    private boolean isDecidedByVote() {
+        return VoteRules.decides(context.definition(), context.journal().replicas());
     }
 
     boolean isRunning() {
@@ -145,11 +153,11 @@ public final class AutomaticFailover {
     }
 
     /**
-     * An appliance that is cut off from all voters may still serve clients, until it is fenced or its lease expires. The
-     * replica has every acknowledged write only if that happened during the primary's write hold (I4).
+     * An appliance that is cut off from all voters may still serve clients, until it is fenced or its lease expires. Under
+     * the timing rule, the replica has every acknowledged write only if that happened during the primary's write hold (I4).
      */
     Optional<Reason> tooLate(Assessment assessment) {
-        if (!isRunning()) {
+        if (!isRunning() || isDecidedByVote()) {
             return Optional.empty();
         }
         Duration hold = Timings.WRITE_HOLD;

@@ -26,6 +26,7 @@ import sfo.agent.rules.member.serving.Sagas;
 import sfo.agent.rules.readiness.FenceRules;
 import sfo.agent.rules.readiness.SpareRules;
 import sfo.agent.rules.readiness.UndoRules;
+import sfo.agent.rules.readiness.VoteRules;
 import sfo.agent.rules.saga.Planner;
 import sfo.agent.rules.saga.SagaRequest;
 import sfo.protocol.control.Answer;
@@ -38,6 +39,7 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.peer.GroupMessage;
+import sfo.protocol.peer.GroupMessage.Propose.Basis;
 import sfo.protocol.plan.Plan;
 
 /** A failover on the surviving appliance, from the request to the start of its saga. */
@@ -194,7 +196,7 @@ public final class FailoverMachine {
 
     /** The findings, without those that fencing is about to remove. */
     private List<Reason> objections(Assessment assessment) {
-        List<Reason> found = preflight.findings(assessment, !isPoweredOff());
+        List<Reason> found = preflight.findings(assessment, !isPoweredOff(), isOverridden());
         if (mustFence(assessment.from())) {
             return FenceRules.against(found, options().fence(), context.group());
         }
@@ -283,13 +285,24 @@ public final class FailoverMachine {
         } else {
             // The failed appliance's backup may hold a definition that no voter has received.
             context.storeIfNewer(assessment.group());
-            operation.enter(
-                    new FailoverState.Voting(takeover, new Ballot(assessment.group(), takeover.claim(), Map.of())));
+            Ballot ballot = new Ballot(assessment.group(), takeover.claim(), basis(assessment), Map.of());
+            operation.enter(new FailoverState.Voting(takeover, ballot));
             requestVotes();
         }
     }
 
     // Voting
+
+    private Optional<Basis> basis(Assessment assessment) {
+        return Optional.of(preflight.basis(assessment.group()))
+                .filter(basis -> !options().acceptLoss()
+                        && !assessment.group().mirroredVolumes().isEmpty());
+    }
+
+    private Answer outdated(Assessment assessment, String voter) {
+        return FailoverRefusals.because(
+                assessment, "writes may be missing", VoteRules.outdated(context.group(), context.self(), voter));
+    }
 
     /** Repeated, because a voter may still be waiting for the lease or for the definition. */
     public void requestVotes() {
@@ -302,6 +315,15 @@ public final class FailoverMachine {
                     new FailoverState.Voting(state.takeover(), state.ballot().with(answer));
             operation.enter(counted);
             countVotes(counted);
+            // A voter with an older record catches up from this appliance's heartbeats.
+            boolean contradicts = answer.replicas()
+                    .filter(record -> record.isNewerThan(context.journal().replicas()))
+                    .flatMap(record ->
+                            counted.ballot().basis().filter(basis -> !VoteRules.vouches(record, context.self(), basis)))
+                    .isPresent();
+            if (contradicts && operation.isIn(FailoverState.Voting.class)) {
+                operation.finish(outdated(counted.takeover().assessment(), answer.from()));
+            }
         });
     }
 
@@ -347,6 +369,9 @@ public final class FailoverMachine {
         } else if (context.journal().version() > assessment.group().version()) {
             // The plan, the voters and the lease are those of the assessed definition.
             abandon(takeover, "the group's definition changed", FailoverRefusals.definitionChanged(assessment));
+        } else if (basis(assessment).isPresent() && preflight.isOutdated(assessment.group())) {
+            // The candidate is a voter too, and has stored a record since the checks.
+            abandon(takeover, "the replicas are outdated", outdated(assessment, context.self()));
         } else {
             automatic
                     .tooLate(assessment)

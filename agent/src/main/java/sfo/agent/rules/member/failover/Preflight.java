@@ -4,6 +4,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.member.core.Assessment;
 import sfo.agent.rules.member.core.DecisionContext;
@@ -22,6 +24,7 @@ import sfo.agent.rules.readiness.ReplicaRules;
 import sfo.agent.rules.readiness.SpareRules;
 import sfo.agent.rules.readiness.UndoRules;
 import sfo.agent.rules.readiness.Verdict;
+import sfo.agent.rules.readiness.VoteRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
@@ -31,6 +34,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.ReasonCode;
+import sfo.protocol.peer.GroupMessage.Propose.Basis;
 
 /** The checks before a failover, which {@code sfo check} and {@code sfo plan} share. */
 public final class Preflight {
@@ -138,15 +142,62 @@ public final class Preflight {
                 .dossier()
                 .ifPresent(report -> liveness.onProbed(
                         new Input.Probed(assessment.from(), Verdict.DEAD.isOf(report), probedAt),
-                        replicas.areLossTimesTrustworthy(probedAt)));
+                        replicas.isProofUsable(probedAt)));
     }
 
     /**
      * The assessment's findings, with those that depend on the heartbeats.
      *
      * @param needsLease false if the failed appliance is powered off first
+     * @param overridden whether no votes will be asked for
      */
-    List<Reason> findings(Assessment assessment, boolean needsLease) {
+    List<Reason> findings(Assessment assessment, boolean needsLease, boolean overridden) {
+        String from = assessment.from();
+        List<Reason> found = byRecord(assessment, overridden);
+        List<Reason> all = new ArrayList<>(SpareRules.with(spare(assessment.group(), from), found));
+        if (needsLease) {
+            lease.unreliable().ifPresent(all::add);
+        }
+        return all;
+    }
+
+    /** What the voters are asked to confirm about the local replicas. */
+    Basis basis(GroupDefinition group) {
+        return VoteRules.decides(group, context.journal().replicas()) ? Basis.RECORD : Basis.TIMING;
+    }
+
+    /** Whether the record that is stored here contradicts a failover without loss. */
+    boolean isOutdated(GroupDefinition group) {
+        return !VoteRules.vouches(context.journal().replicas(), context.self(), basis(group));
+    }
+
+    /** The record replaces the findings from timing, provided that a majority will confirm it (ADR 0011). */
+    private List<Reason> byRecord(Assessment assessment, boolean overridden) {
+        GroupDefinition group = assessment.group();
+        if (isOutdated(group)) {
+            List<Reason> found = new ArrayList<>(assessment.reasons());
+            if (!ReasonCode.MIRROR_BEHIND.isIn(found)) {
+                found.add(VoteRules.outdated(context.group(), context.self(), context.self()));
+            }
+            return found;
+        }
+        Set<String> agreeing = liveness.selfAnd(beat -> liveness.canVote(beat.from())
+                && beat.replicas()
+                        .filter(record -> record.names(context.self()))
+                        .isPresent());
+        if (basis(group) == Basis.RECORD
+                && VoteRules.areIntact(group, replicas.states())
+                && (!overridden || GroupRules.isMajority(group, agreeing))) {
+            return assessment.reasons().stream()
+                    .filter(ReasonCode.anyOf(ReasonCode.MIRROR_BEHIND, ReasonCode.REPLICAS_APART)
+                            .negate())
+                    .toList();
+        }
+        return byTiming(assessment);
+    }
+
+    /** Adds what the heartbeats and the clocks show (ADR 0006). */
+    private List<Reason> byTiming(Assessment assessment) {
         String from = assessment.from();
         List<Reason> found = new ArrayList<>(assessment.reasons());
         boolean missedHeartbeat =
@@ -156,15 +207,12 @@ public final class Preflight {
                     .ifPresent(found::add);
         }
         if (!replicas.areLossTimesTrustworthy(context.now().wall())
-                && liveness.state(from) != PeerState.DOWN
+                && (liveness.state(from) != PeerState.DOWN
+                        || context.journal().replicas().enforced())
                 && !ReasonCode.MIRROR_BEHIND.isIn(found)) {
             found.add(ReplicaRules.lossTimeUnknown(context.group(), from));
         }
-        List<Reason> all = new ArrayList<>(SpareRules.with(spare(assessment.group(), from), found));
-        if (needsLease) {
-            lease.unreliable().ifPresent(all::add);
-        }
-        return all;
+        return found;
     }
 
     private Optional<Reason> spare(GroupDefinition group, String from) {
@@ -199,7 +247,7 @@ public final class Preflight {
     private Answer verdict(Assessment assessment) {
         if (!context.isActive()) {
             List<Reason> reasons = findings(
-                    assessment, context.me().fenceAgent(assessment.from()).isEmpty());
+                    assessment, context.me().fenceAgent(assessment.from()).isEmpty(), false);
             return CheckVerdict.of(context.group(), context.self(), false, reasons, assessment.dossier());
         }
         List<Reason> reasons = new ArrayList<>(UndoRules.holderReadiness(

@@ -25,19 +25,31 @@ public sealed interface GiverState {
      * @param mayLackWrites whether the receiver may have run after its mirror to this appliance ended
      * @param undecided whether the operator was told that the outcome cannot be determined
      */
-    record Expired(Offer offer, long deadline, Set<String> votes, boolean mayLackWrites, boolean undecided)
+    record Expired(Offer offer, long deadline, Set<String> votes, boolean mayLackWrites, boolean undecided, Fence fence)
             implements GiverState {
         Expired withDeadline(long next) {
-            return new Expired(offer, next, votes, mayLackWrites, undecided);
+            return new Expired(offer, next, votes, mayLackWrites, undecided, fence);
         }
 
         Expired withVote(String voter) {
-            return new Expired(offer, deadline, Voters.with(votes, voter), mayLackWrites, undecided);
+            return new Expired(offer, deadline, Voters.with(votes, voter), mayLackWrites, undecided, fence);
         }
 
         Expired asUndecided(boolean mirrorLost) {
-            return new Expired(offer, deadline, votes, mayLackWrites || mirrorLost, true);
+            return new Expired(offer, deadline, votes, mayLackWrites || mirrorLost, true, fence);
         }
+
+        Expired withFence(Fence next) {
+            return new Expired(offer, deadline, votes, mayLackWrites, undecided, next);
+        }
+    }
+
+    /** The one attempt to power off a silent receiver. */
+    enum Fence {
+        NONE,
+        RUNNING,
+        OFF,
+        FAILED
     }
 
     /** The permit was not used. Its receiver is not confirmed until the higher claim is stored. */

@@ -14,10 +14,12 @@ import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.election.Claims;
 import sfo.agent.rules.member.election.ElectionMachine;
+import sfo.agent.rules.member.handover.GiverState.Fence;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.member.replication.LocalReplicas;
 import sfo.agent.rules.readiness.SpareRules;
+import sfo.agent.rules.readiness.VoteRules;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.agent.rules.saga.SagaState;
 import sfo.protocol.control.Answer;
@@ -29,9 +31,11 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.ReplicaRecord;
 import sfo.protocol.model.Timings;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
+import sfo.protocol.peer.GroupMessage.Propose.Basis;
 
 /** The giver's side of the permit protocol. */
 public final class HandoverGiver {
@@ -96,7 +100,32 @@ public final class HandoverGiver {
     }
 
     public void onTick() {
+        endIfSettled();
         TICK.accept(this, state);
+    }
+
+    /** Ends a handover whose outcome the heartbeats have settled, although the receiver's report was lost. */
+    private void endIfSettled() {
+        if (!(state instanceof GiverState.Expired expired)) {
+            return;
+        }
+        String receiver = expired.offer().receiver();
+        Claim known = context.claim();
+        boolean superseded = known.outranks(permit())
+                && liveness.heartbeat(known.appliance())
+                        .filter(beat -> beat.serving() && beat.claim().equals(known))
+                        .isPresent();
+        // A receiver returns the claim unless it may have served. It cannot resume while this handover is open.
+        boolean kept = liveness.heartbeat(receiver)
+                .filter(beat -> liveness.canVote(receiver)
+                        && beat.standingBy()
+                        && beat.claim().equals(permit()))
+                .isPresent();
+        if (kept || (superseded && known.appliance().equals(receiver))) {
+            commit(receiver + " has taken the group over");
+        } else if (superseded) {
+            abort(context.claimedBy());
+        }
     }
 
     // Idle
@@ -129,7 +158,8 @@ public final class HandoverGiver {
                     Set.of(),
                     context.definition().volumes().stream()
                             .anyMatch(volume -> volume.kind().hasReplica()),
-                    false);
+                    false,
+                    Fence.NONE);
             return;
         }
         // The claim is the same after a restart, because a mirror may have recorded it.
@@ -237,7 +267,7 @@ public final class HandoverGiver {
         Offer offer = permitted.offer();
         resendIfDue(offer);
         if (context.isPast(permitted.deadline())) {
-            state = new GiverState.Expired(offer, probe(offer), Set.of(), false, false);
+            state = new GiverState.Expired(offer, probe(offer), Set.of(), false, false, Fence.NONE);
         }
     }
 
@@ -252,7 +282,7 @@ public final class HandoverGiver {
     private void tickExpired(GiverState.Expired expired) {
         Offer offer = expired.offer();
         if (!expired.votes().isEmpty()) {
-            election.requestVotes(revocation(offer)); // A voter that has just heard the receiver agrees only later.
+            requestRevocation(offer); // A voter that has just heard the receiver agrees only later.
         }
         resendIfDue(offer);
         if (context.isPast(expired.deadline())) {
@@ -262,6 +292,17 @@ public final class HandoverGiver {
 
     public void onReceiverProbed(Input.ReceiverProbed probe) {
         if (!(state instanceof GiverState.Expired expired) || !isOpen(probe.permit())) {
+            return;
+        }
+        if (expired.fence() == Fence.RUNNING) {
+            return;
+        }
+        if (probe.dead() && expired.fence() == Fence.NONE && mayFence(expired.offer())) {
+            String receiver = expired.offer().receiver();
+            state = expired.withFence(Fence.RUNNING);
+            context.warn(
+                    "handover of group " + context.group() + ": powering off " + receiver + ", which does not respond");
+            context.emit(new MemberEffect.Fence(probe.permit().tag(), receiver));
             return;
         }
         boolean revocable = probe.dead() && silenceSuffices(expired);
@@ -285,15 +326,45 @@ public final class HandoverGiver {
         }
     }
 
+    /** Whether the receiver holds writes until a majority has outdated this appliance's replicas (ADR 0011). */
+    private boolean holdsWrites(Offer offer) {
+        ReplicaRecord record = context.journal().replicas();
+        return record.claim().equals(context.claim()) && record.names(offer.receiver());
+    }
+
+    /** No appliance is powered off for a claim that would find no majority. */
+    private boolean mayFence(Offer offer) {
+        Set<String> agreeing = liveness.selfAnd(beat -> !beat.from().equals(offer.receiver())
+                && liveness.canVote(beat.from())
+                && beat.replicas()
+                        .filter(record -> VoteRules.vouches(record, context.self(), Basis.HANDOVER))
+                        .isPresent());
+        return holdsWrites(offer)
+                && !LeaseRules.binds(context.definition())
+                && context.me().fenceAgent(offer.receiver()).isPresent()
+                && GroupRules.isMajority(context.definition(), agreeing);
+    }
+
+    public void onFenced(Input.Fenced result) {
+        if (state instanceof GiverState.Expired expired
+                && expired.fence() == Fence.RUNNING
+                && expired.offer().claim().tag().equals(result.requestId())) {
+            context.warn("handover of group " + context.group() + ": the fence device of " + result.appliance()
+                    + " reported: " + result.detail());
+            // An appliance that still responds shows that the device has powered off a different machine.
+            state = expired.withFence(result.off() ? Fence.OFF : Fence.FAILED).withDeadline(probe(expired.offer()));
+        }
+    }
+
     /**
      * A silent receiver may only be cut off, and a group with a lease or a fence device must survive that. Only a lease
-     * has stopped the receiver by now, and until then it may have acknowledged writes without its mirror. With a
+     * has stopped the receiver by now, and under the timing rule it may have acknowledged writes without its mirror until then. With a
      * spare, the receiver may also have ended the mirror itself, to move the replica.
      */
     private boolean silenceSuffices(GiverState.Expired expired) {
         GroupDefinition group = context.definition();
-        if (LeaseRules.binds(group)) {
-            return !isMirrorLost();
+        if (LeaseRules.binds(group) || expired.fence() == Fence.OFF) {
+            return holdsWrites(expired.offer()) || !isMirrorLost();
         }
         return context.me().fenceAgent(expired.offer().receiver()).isEmpty()
                 && group.autoFailover().isEmpty()
@@ -319,8 +390,15 @@ public final class HandoverGiver {
         if (GroupRules.suffice(context.definition(), counted.votes())) {
             abort("the handover permit expired, and " + expired.offer().receiver() + " is confirmed down");
         } else if (voter.equals(context.self())) {
-            election.requestVotes(revocation(expired.offer()));
+            requestRevocation(expired.offer());
         }
+    }
+
+    private void requestRevocation(Offer offer) {
+        election.requestVotes(
+                revocation(offer),
+                Optional.of(Basis.HANDOVER)
+                        .filter(basis -> context.journal().replicas().enforced()));
     }
 
     private Claim revocation(Offer offer) {

@@ -63,7 +63,9 @@ public final class LivenessMachine {
     /** Whether a later heartbeat of the same agent has already arrived. */
     public boolean isOvertaken(Beat beat) {
         return heartbeat(beat.from())
-                .filter(known -> isLater(known.mark(), beat.mark()) && !isLater(beat.mark(), known.mark()))
+                .map(Beat::mark)
+                .filter(known ->
+                        known.contains(":") && beat.mark().startsWith(run(known)) && isLater(known, beat.mark()))
                 .isPresent();
     }
 
@@ -94,9 +96,13 @@ public final class LivenessMachine {
 
     /** The marks of one run of an agent share a prefix and end with an increasing number. */
     private static boolean isLater(String mark, String than) {
-        return !mark.startsWith(than.substring(0, than.lastIndexOf(':') + 1))
+        return !mark.startsWith(run(than))
                 || mark.length() > than.length()
                 || (mark.length() == than.length() && mark.compareTo(than) > 0);
+    }
+
+    private static String run(String mark) {
+        return mark.substring(0, mark.lastIndexOf(':') + 1);
     }
 
     /** Stored, because otherwise the old proof would count again after a reboot. */

@@ -66,6 +66,11 @@ public final class LocalReplicas {
                 .areTrustworthy(probedAt, context.now().wall(), context.now().nanos());
     }
 
+    /** The vote needs no times, so under it any proof that the active appliance is down can be used. */
+    public boolean isProofUsable(Instant probedAt) {
+        return context.journal().replicas().enforced() || areLossTimesTrustworthy(probedAt);
+    }
+
     /** Returns whether a replica has just lost its primary. */
     public boolean onStates(List<MirrorState> states) {
         boolean lost = states.stream().anyMatch(state -> state.sync() == Sync.LOST && !states().contains(state));
@@ -122,6 +127,7 @@ public final class LocalReplicas {
         return states().stream()
                 .map(state -> isMirroring(state)
                                 && (stoppingAll
+                                        || state.has(MirrorState.Hold.STALE)
                                         || context.journal().unmirrored().contains(state.volume()))
                         ? standalone(state)
                         : state)

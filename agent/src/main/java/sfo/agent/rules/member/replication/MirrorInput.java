@@ -23,6 +23,9 @@ public sealed interface MirrorInput {
     /** The mirror to a former standby must end. */
     record Drop(Volume volume, String link) implements MirrorInput {}
 
+    /** The writes that are held for this link may complete. */
+    record Release(Volume volume, String link, boolean discardable) implements MirrorInput {}
+
     /** A local mirror may have changed. */
     record Changed() implements MirrorInput {}
 

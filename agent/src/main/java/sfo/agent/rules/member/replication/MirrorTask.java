@@ -25,6 +25,17 @@ public sealed interface MirrorTask {
         }
     }
 
+    /** Sets whether the volume's next link holds writes until they are released (ADR 0011). */
+    record Arm(Volume volume, boolean holds) implements MirrorTask {
+        @Override
+        public String name() {
+            return holds ? "arm" : "disarm";
+        }
+    }
+
+    /** Lets held writes complete, if the primary still has this link. */
+    record Release(Volume volume, String link, boolean discardable) implements MirrorTask {}
+
     /** Opens the replica's export. Its contents stay as they are. */
     record Open(MirrorMessage.OpenTarget request) implements MirrorTask {
         @Override
@@ -58,7 +69,7 @@ public sealed interface MirrorTask {
         }
     }
 
-    /** Ends the primary's link to a former standby. */
+    /** Ends the primary's link to a former standby, or one that must be made again. */
     record Drop(Volume volume, String link) implements MirrorTask {
         public boolean appliesTo(MirrorState state) {
             return state.link().equals(link) && state.sync() != Sync.SOLO;

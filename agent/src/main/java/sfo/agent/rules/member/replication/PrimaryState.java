@@ -10,8 +10,9 @@ public enum PrimaryState {
     STANDALONE,
     /** The replica is open, and the primary is connecting to it. */
     CONNECTING,
-    /** The mirror is copying, or waiting for its link to return. */
     RESYNCING,
+    /** Writes wait for the link to return, or for the vote. */
+    BLOCKED,
     /** Every write reaches the replica, but the standby has not yet reported that it knows. */
     UNCONFIRMED,
     REPLICATING

@@ -14,6 +14,7 @@ import sfo.agent.rules.member.core.Dispatch;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Hold;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.ResyncProgress;
@@ -44,6 +45,9 @@ public final class ReplicationMachine {
             .on(MirrorInput.Received.class, (m, in) -> m.onMessage(in.message()))
             .on(MirrorInput.AcceptLoss.class, (m, in) -> m.lossAccepted = in.accepted())
             .on(MirrorInput.Drop.class, (m, in) -> m.run(new MirrorTask.Drop(in.volume(), in.link())))
+            .on(
+                    MirrorInput.Release.class,
+                    (m, in) -> m.run(new MirrorTask.Release(in.volume(), in.link(), in.discardable())))
             .on(MirrorInput.Changed.class, (m, in) -> m.read())
             .on(MirrorInput.StatesRead.class, ReplicationMachine::onStatesRead)
             .on(MirrorInput.ReadFailed.class, (m, in) -> m.onReadFailed(in.error()))
@@ -138,6 +142,12 @@ public final class ReplicationMachine {
         if (!isActive() || newClaim) {
             lossAccepted = false; // The consent was for one undo.
         }
+        // A standby is armed too, so that its link holds writes from the start when it receives the group.
+        next.filter(known -> !known.replicas().isNone())
+                .ifPresent(known -> known.group()
+                        .mirroredVolumes()
+                        .forEach(volume ->
+                                run(new MirrorTask.Arm(volume, known.replicas().enforced()))));
         if (isActive()) {
             GroupDefinition definition = next.orElseThrow().group();
             definition
@@ -172,7 +182,7 @@ public final class ReplicationMachine {
                     MirrorMessage synced = new MirrorMessage.Synced(self, group, volume, active.claim(), mirror.link());
                     memory.unconfirmed(self, mirror).forEach(peer -> send(peer, synced));
                 }
-                case INACTIVE, DISABLED, CONNECTING, RESYNCING, REPLICATING -> {}
+                case INACTIVE, DISABLED, BLOCKED, CONNECTING, RESYNCING, REPLICATING -> {}
             }
         }
     }
@@ -322,8 +332,8 @@ public final class ReplicationMachine {
             now.stream()
                     .filter(it -> isStandalone(it)
                             && before.stream()
-                                    .anyMatch(
-                                            old -> old.volume().equals(it.volume()) && old.sync() == Sync.REPLICATING))
+                                    .anyMatch(old -> old.volume().equals(it.volume())
+                                            && (old.sync() == Sync.REPLICATING || old.has(Hold.WAITING))))
                     .forEach(it -> sendToStandby(
                             it, (volume, claim) -> new MirrorMessage.WentSolo(self, group, volume, claim, it.link())));
         }

@@ -52,6 +52,9 @@ public record ReplicationMemory(
         if (mirror.sync() == Sync.REPLICATING) {
             return unconfirmed(self, mirror).isEmpty() ? PrimaryState.REPLICATING : PrimaryState.UNCONFIRMED;
         }
+        if (mirror.sync() == Sync.BLOCKED) {
+            return PrimaryState.BLOCKED;
+        }
         if (mirror.sync() != Sync.SOLO) {
             return PrimaryState.RESYNCING;
         }

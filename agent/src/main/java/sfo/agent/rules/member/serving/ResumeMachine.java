@@ -17,6 +17,8 @@ import sfo.agent.rules.member.election.Claims;
 import sfo.agent.rules.member.election.ElectionMachine;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.replication.LocalReplicas;
+import sfo.agent.rules.member.replication.ReplicaVote;
+import sfo.agent.rules.readiness.VoteRules;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.agent.rules.saga.SagaState;
 import sfo.protocol.control.Answer;
@@ -39,6 +41,7 @@ public final class ResumeMachine {
     private static final BiConsumer<ResumeMachine, ResumeState> POLL = new Dispatch<ResumeState, ResumeMachine>(
                     ResumeState.class)
             .ignore(ResumeState.AskingPeers.class)
+            .on(ResumeState.AwaitingVote.class, (machine, state) -> machine.pollVote())
             .on(ResumeState.AwaitingHold.class, (machine, state) -> machine.pollHold())
             .on(ResumeState.AwaitingConfirmation.class, ResumeMachine::pollConfirmation)
             .ignore(ResumeState.Stopping.class)
@@ -47,6 +50,7 @@ public final class ResumeMachine {
     private final DecisionContext context;
     private final CurrentOperation operation;
     private final LocalReplicas replicas;
+    private final ReplicaVote vote;
     private final LeaseMachine lease;
     private final Claims claims;
     private final ElectionMachine election;
@@ -58,6 +62,7 @@ public final class ResumeMachine {
             DecisionContext context,
             ResumeMemory memory,
             LocalReplicas replicas,
+            ReplicaVote vote,
             LeaseMachine lease,
             Claims claims,
             ElectionMachine election,
@@ -67,6 +72,7 @@ public final class ResumeMachine {
         this.operation = context.operation();
         this.memory = memory;
         this.replicas = replicas;
+        this.vote = vote;
         this.lease = lease;
         this.claims = claims;
         this.election = election;
@@ -85,17 +91,28 @@ public final class ResumeMachine {
     // Idle
 
     public void begin(OperatorRequest.Resume request) {
-        if (context.isActive()
+        if (context.isActive() && vote.isHolding()) {
+            releaseWrites(request);
+        } else if (context.isActive()
                 && (!monitor.faults().isEmpty()
                         || !request.skip().equals(context.journal().skipped()))) {
-            operation.enter(
-                    new ResumeState.Stopping(), sagas.reopen("resume", new SagaInput.Release("stopped for a restart")));
+            if (!awaitsVote(request)) {
+                operation.enter(
+                        new ResumeState.Stopping(),
+                        sagas.reopen("resume", new SagaInput.Release("stopped for a restart")));
+            }
         } else if (context.isActive()) {
             operation.refuse("nothing to resume: " + context.self() + " is already serving group " + context.group());
         } else if (!context.ownsClaim()) {
             operation.finish(Answers.wrongAppliance(context, "resume"));
         } else {
             askPeers();
+        }
+    }
+
+    private void releaseWrites(OperatorRequest.Resume request) {
+        if (!awaitsVote(request)) {
+            operation.finish(Answer.done(context.self() + " no longer holds the writes of group " + context.group()));
         }
     }
 
@@ -127,15 +144,21 @@ public final class ResumeMachine {
                 || isHeld()) {
             return;
         }
+        vote.outdate();
+        if (!vote.mayWriteAlone()) {
+            return; // The heartbeats that acknowledge the record confirm the claim again.
+        }
         long recorded = replicas.highestGeneration();
         long offered =
                 Math.max(context.claim().generation(), context.definition().generation()) + 1;
         if (recorded > context.claim().generation() && (lease.isBound() || recorded == offered)) {
             // The volumes have recorded a handover offer. The voters must first store a claim above it.
-            election.requestVotes(new Claim(
-                    recorded + 1,
-                    context.self(),
-                    GroupRules.offerId(context.claim().tag(), context.self())));
+            election.requestVotes(
+                    new Claim(
+                            recorded + 1,
+                            context.self(),
+                            GroupRules.offerId(context.claim().tag(), context.self())),
+                    Optional.empty());
         } else {
             operation.run(resumeAsAgent(
                     awaiting.map(ResumeState.AwaitingConfirmation::failure).orElse(why)));
@@ -170,7 +193,7 @@ public final class ResumeMachine {
             operation.finish(Answers.wrongAppliance(context, "resume"));
         } else if (isHeld()) {
             operation.enter(new ResumeState.AwaitingHold());
-        } else {
+        } else if (!awaitsVote(request)) {
             String why = "resumed by " + request.by().user();
             if (replicas.highestGeneration() > context.claim().generation()) {
                 // A volume has recorded a handover offer that the journal has lost.
@@ -182,6 +205,31 @@ public final class ResumeMachine {
             }
             sagas.skip(request.skip());
             operation.run(resume(request.by()));
+        }
+    }
+
+    // AwaitingVote
+
+    /** Returns whether the request must wait for the majority's record (ADR 0011). */
+    private boolean awaitsVote(OperatorRequest.Resume request) {
+        request.override().ifPresentOrElse(vote::override, vote::outdate);
+        if (!vote.mayWriteAlone()) {
+            operation.enterAndWait(new ResumeState.AwaitingVote());
+        }
+        return !vote.mayWriteAlone();
+    }
+
+    public void pollVote() {
+        if (!operation.isIn(ResumeState.AwaitingVote.class)) {
+            return;
+        }
+        if (vote.mayWriteAlone() || !context.ownsClaim()) {
+            begin(operation.request(OperatorRequest.Resume.class).orElseThrow());
+        } else if (operation.hasWaited(CurrentOperation.PEER_TIMEOUT)) {
+            operation.refuse(
+                    "cannot resume " + context.group()
+                            + ": the standby could still take over without the new writes. No changes were made.",
+                    VoteRules.held(context.group()));
         }
     }
 
@@ -201,7 +249,9 @@ public final class ResumeMachine {
 
     private Duration writeHold() {
         GroupDefinition group = context.definition();
-        return group.autoFailover().isPresent() && !group.mirroredVolumes().isEmpty()
+        return group.autoFailover().isPresent()
+                        && !context.journal().replicas().enforced()
+                        && !group.mirroredVolumes().isEmpty()
                 ? Timings.WRITE_HOLD
                 : Duration.ZERO;
     }
@@ -221,7 +271,8 @@ public final class ResumeMachine {
         if (!saga.isOf(context.me().boot())) {
             return; // After a reboot, only a confirmation resumes the group (I7).
         }
-        if (lease.isBound() || isHeld()) {
+        vote.outdate();
+        if (lease.isBound() || isHeld() || !vote.mayWriteAlone()) {
             // A voter that knows only the former claim may have taken over by now.
             operation.enterAndWait(new ResumeState.AwaitingConfirmation(why));
         } else {
@@ -237,7 +288,7 @@ public final class ResumeMachine {
                             + (lease.isBound() ? "the lease, " : "automatic failover, ") + context.self()
                             + " does not serve group " + context.group()
                             + " until another member confirms its claim. To check the members, run: sfo members; if all other members are down, run: sfo resume "
-                            + context.group()));
+                            + context.group() + (vote.mayWriteAlone() ? "" : " --override \"REASON\"")));
         }
     }
 

@@ -7,7 +7,10 @@ public sealed interface ResumeState extends Stage {
     /** The other voters are being asked whether they know a higher claim. */
     record AskingPeers() implements ResumeState {}
 
-    /** The write hold has not yet passed since this appliance stopped serving. */
+    /** A majority must record that the replicas are outdated, because a resume opens the volumes without them. */
+    record AwaitingVote() implements ResumeState {}
+
+    /** Under the timing rule, the write hold has not yet passed since this appliance stopped serving. */
     record AwaitingHold() implements ResumeState {}
 
     /** After a failed handover, a majority must confirm the claim. */

@@ -9,6 +9,10 @@ import sfo.agent.rules.member.Voting;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.agent.rules.member.replication.LocalReplicas;
+import sfo.agent.rules.member.replication.ReplicaMemory;
+import sfo.agent.rules.member.replication.ReplicaVote;
+import sfo.agent.rules.member.replication.VoteMemory;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
@@ -28,7 +32,9 @@ class ElectionMachineTest {
                 voter.me, voter.state, voter.memory.operation(), Voting.at(voter.millis), signal -> {});
         LivenessMachine liveness = new LivenessMachine(context, voter.memory.liveness());
         LeaseMachine lease = new LeaseMachine(context, voter.memory.lease(), liveness);
-        return new ElectionMachine(context, liveness, lease, new Claims(context, liveness, lease))
+        ReplicaVote vote = new ReplicaVote(
+                context, VoteMemory.EMPTY, liveness, new LocalReplicas(context, ReplicaMemory.EMPTY, liveness));
+        return new ElectionMachine(context, liveness, lease, new Claims(context, liveness, vote, lease))
                 .vote(new GroupMessage.Propose("c", "files", claim, version, "run:" + markMillis * 1_000_000));
     }
 

@@ -26,6 +26,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.ReplicaRecord;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
 
@@ -67,7 +68,10 @@ public class LivenessMachineTest {
                         "run:2000000000",
                         Map.of("b", "mark-of-b"),
                         false,
-                        false));
+                        false,
+                        "",
+                        "",
+                        Optional.of(ReplicaRecord.NONE)));
         assertThat(a.beat("c")).isEqualTo(beat);
         assertThat(a.effects(MemberEffect.Send.class)).as("one to each peer").hasSize(2);
 

@@ -13,6 +13,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.ReplicaRecord;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.MirrorMessage;
@@ -32,8 +33,8 @@ class ReplicationMachineTest {
 
         Agent(String self, Role role, Sync sync, String... unmirrored) {
             this.self = self;
-            on(new MirrorInput.Assigned(
-                    Optional.of(new Assignment(GROUP, CLAIM, self.equals("a"), Set.of(unmirrored)))));
+            on(new MirrorInput.Assigned(Optional.of(
+                    new Assignment(GROUP, CLAIM, self.equals("a"), Set.of(unmirrored), ReplicaRecord.NONE))));
             reads(role, sync);
         }
 

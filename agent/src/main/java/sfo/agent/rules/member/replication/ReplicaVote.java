@@ -1,0 +1,284 @@
+package sfo.agent.rules.member.replication;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.member.core.DecisionContext;
+import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.agent.rules.readiness.ReplicaRules;
+import sfo.agent.rules.readiness.VoteRules;
+import sfo.protocol.events.GroupEvent;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Hold;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.ReplicaRecord;
+import sfo.protocol.model.Timings;
+import sfo.protocol.model.Volume;
+import sfo.protocol.peer.GroupMessage.Beat;
+
+/**
+ * Keeps the voters' records of the replicas (ADR 0011). Heartbeats carry each record and its acknowledgement.
+ *
+ * <ol>
+ *   <li>The owner of the claim names its standby only while every link is synchronous and holds writes.
+ *   <li>It releases held writes only after a majority has stored a later record that names nobody (I4).
+ *   <li>A voter stores a record only under the claim that it knows, so a record and a new claim cannot both win it.
+ * </ol>
+ */
+public final class ReplicaVote {
+    private final DecisionContext context;
+    private final LivenessMachine liveness;
+    private final LocalReplicas replicas;
+    private VoteMemory memory;
+
+    public ReplicaVote(DecisionContext context, VoteMemory memory, LivenessMachine liveness, LocalReplicas replicas) {
+        this.context = context;
+        this.memory = memory;
+        this.liveness = liveness;
+        this.replicas = replicas;
+    }
+
+    public VoteMemory memory() {
+        return memory;
+    }
+
+    public VoteState state() {
+        if (!record().isOutdated()) {
+            return VoteState.CURRENT;
+        }
+        if (!context.journal().replicasSettled()) {
+            return VoteState.OUTDATING;
+        }
+        return record().enforced() ? VoteState.OUTDATED : VoteState.TIMING;
+    }
+
+    public boolean mayWriteAlone() {
+        return context.journal().mayWriteAlone();
+    }
+
+    public boolean isHolding() {
+        return replicas.states().stream().anyMatch(mirror -> mirror.has(Hold.WAITING));
+    }
+
+    /** Whether the heartbeat's sender has this appliance's record, or is too old to store any. */
+    public boolean isKnownTo(Beat beat) {
+        return record().isNone() || beat.replicas().map(record()::equals).orElse(true);
+    }
+
+    private ReplicaRecord record() {
+        return context.journal().replicas();
+    }
+
+    private void store(ReplicaRecord record, boolean settled) {
+        if (!record.equals(record()) || settled != context.journal().replicasSettled()) {
+            context.store((n, at) -> new GroupEvent.ReplicaRecorded(n, record, settled, at));
+        }
+    }
+
+    // Every voter
+
+    /** Call after the heartbeat's claim has been stored. */
+    public void onHeartbeat(Beat beat) {
+        beat.replicas()
+                .filter(heard -> heard.isNewerThan(record()) && context.now().storable())
+                .ifPresent(heard -> {
+                    if (heard.claim().equals(context.claim())) {
+                        store(heard, !heard.enforced() && !context.ownsClaim());
+                    } else if (context.ownsClaim() && context.claim().outranks(heard.claim())) {
+                        store(heard.outdated(), !heard.enforced()); // Other voters may still name a standby.
+                    }
+                });
+        settle();
+    }
+
+    /**
+     * Call before a claim is stored. Its owner may serve without the named standby, unless it is that standby or only gets
+     * its claim back.
+     *
+     * @param isolated whether this appliance's lease has expired
+     * @param leaseWait how long it takes to expire otherwise
+     */
+    public void onClaim(Claim claim, boolean isolated, Duration leaseWait) {
+        boolean stands = claim.isGivenBack() || record().names(claim.appliance());
+        boolean sameOwner = claim.appliance().equals(context.claim().appliance());
+        store(
+                stands ? record() : record().outdated(),
+                context.journal().replicasSettled() && (sameOwner || !record().enforced()));
+        if (context.ownsClaim() && !sameOwner) {
+            long releaseAt = context.deadline(isolated ? Duration.ZERO : Timings.WRITE_HOLD.plus(leaseWait));
+            memory = new VoteMemory(memory.releasing(), Optional.of(new VoteMemory.Superseded(releaseAt, isolated)));
+        }
+    }
+
+    // The owner of the claim
+
+    /** Called at the end of every decision. */
+    public void poll() {
+        if (!context.exists()) {
+            return;
+        }
+        if (!context.ownsClaim()) {
+            abandonHeldWrites();
+            return;
+        }
+        List<MirrorState> primaries = primaries();
+        memory = new VoteMemory(
+                primaries.stream()
+                        .filter(mirror ->
+                                mirror.has(Hold.WAITING) || memory.releasing().contains(mirror.link()))
+                        .map(MirrorState::link)
+                        .collect(Collectors.toUnmodifiableSet()),
+                Optional.empty());
+        if (isHolding()) {
+            outdate();
+        } else if (context.isActive() && context.journal().openOperation().isEmpty()) {
+            publish(primaries);
+        }
+        if (mayWriteAlone()) {
+            primaries.stream().filter(mirror -> mirror.has(Hold.WAITING)).forEach(mirror -> release(mirror, false));
+        }
+    }
+
+    /** Issues the record that describes the running mirrors. */
+    private void publish(List<MirrorState> primaries) {
+        boolean enforced = shouldEnforce();
+        if (record().isNone() && !enforced) {
+            return;
+        }
+        if (primaries.size() < context.definition().mirroredVolumes().size() && enforced) {
+            return; // The states have not been read yet.
+        }
+        String standby = context.definition().standbyOf(context.self()).orElse("");
+        boolean held = enforced
+                && primaries.stream().allMatch(this::isProtected)
+                && context.operation().request(OperatorRequest.Resume.class).isEmpty();
+        if (held && ((isOwn() && record().names(standby)) || confirms(standby, primaries))) {
+            issue(standby, true);
+        } else if (!held || !record().names(context.self())) {
+            // A receiver whose links hold writes issues nothing yet, so that its giver can still take the group back.
+            issue("", enforced);
+        }
+    }
+
+    /** Every voter must have announced that it stores records. One that falls silent later changes nothing. */
+    private boolean shouldEnforce() {
+        boolean able = VoteRules.against(context.definition()).isEmpty()
+                && replicas.replicated().allMatch(mirror -> mirror.hold().isPresent())
+                && context.otherVoters().stream()
+                        .flatMap(voter -> liveness.heartbeat(voter).stream())
+                        .allMatch(beat -> beat.replicas().isPresent());
+        return able && (record().enforced() || liveness.selfAnd(beat -> true).containsAll(context.otherVoters()));
+    }
+
+    private boolean isProtected(MirrorState primary) {
+        return primary.has(Hold.ON) && !memory.releasing().contains(primary.link());
+    }
+
+    /** The standby must hold writes too when it receives the group, because the giver may then take it back. */
+    private boolean confirms(String standby, List<MirrorState> primaries) {
+        List<MirrorState> reported =
+                liveness.heartbeat(standby).map(Beat::mirrors).orElse(List.of());
+        return primaries.stream()
+                .allMatch(primary -> primary.sync() == Sync.REPLICATING
+                        && reported.stream()
+                                .anyMatch(replica -> ReplicaRules.confirms(replica, primary) && replica.has(Hold.ON)));
+    }
+
+    /** Asks the voters to record that the replicas are outdated, unless they already have. */
+    public void outdate() {
+        if (!mayWriteAlone()) {
+            issue("", record().enforced());
+        }
+    }
+
+    /** The operator vouches that no other appliance takes the group over. */
+    public void override(String reason) {
+        if (!mayWriteAlone()) {
+            store(next("", record().enforced()), true);
+            context.store((n, at) -> new GroupEvent.Overridden(n, reason, at));
+        }
+    }
+
+    /** A record that the lost journal had issued may still be on its way. This one replaces it. */
+    public void onCaughtUp() {
+        if (context.ownsClaim() && record().enforced()) {
+            store(next("", true), false);
+        }
+    }
+
+    private void issue(String standby, boolean enforced) {
+        boolean issued = isOwn() && record().names(standby) && record().enforced() == enforced;
+        if (!issued && context.now().storable() && !context.journal().abstains()) {
+            // The voters must learn of the rule before a primary relies on it.
+            store(next(standby, enforced), standby.isEmpty() && mayWriteAlone() && enforced == record().enforced());
+        }
+    }
+
+    private ReplicaRecord next(String standby, boolean enforced) {
+        return new ReplicaRecord(context.claim(), isOwn() ? record().sequence() + 1 : 1, standby, enforced);
+    }
+
+    private boolean isOwn() {
+        return record().claim().equals(context.claim());
+    }
+
+    private void settle() {
+        if (state() != VoteState.OUTDATING
+                || !context.ownsClaim()
+                || !isOwn()
+                || context.journal().abstains()) {
+            return;
+        }
+        Set<String> stored = liveness.selfAnd(beat -> beat.claim().equals(context.claim())
+                && !beat.abstains()
+                && beat.replicas().equals(Optional.of(record())));
+        if (GroupRules.isMajority(context.definition(), stored) && context.now().storable()) {
+            store(record(), true);
+        }
+    }
+
+    /** Ends the links that were made under the other rule. The resync that follows makes them again. */
+    public void onTick() {
+        if (context.isActive() && context.journal().openOperation().isEmpty() && mayWriteAlone()) {
+            primaries().stream()
+                    .filter(mirror -> mirror.has(Hold.STALE) && mirror.sync() == Sync.REPLICATING)
+                    .forEach(mirror -> context.emit(new MemberEffect.DropMirror(volume(mirror), mirror.link())));
+        }
+    }
+
+    // A former owner
+
+    /** No majority will answer any more, and a file system with held writes cannot be unmounted. */
+    private void abandonHeldWrites() {
+        if (memory.superseded().isEmpty() && isHolding()) {
+            var restarted = new VoteMemory.Superseded(context.deadline(Timings.WRITE_HOLD), false);
+            memory = new VoteMemory(memory.releasing(), Optional.of(restarted));
+        }
+        memory.superseded()
+                .filter(superseded -> context.isPast(superseded.releaseAt()))
+                .ifPresent(superseded -> primaries().stream()
+                        .filter(mirror -> mirror.has(Hold.WAITING))
+                        .forEach(mirror -> release(mirror, superseded.isolated())));
+    }
+
+    private void release(MirrorState mirror, boolean discardable) {
+        context.emit(new MemberEffect.ReleaseWrites(volume(mirror), mirror.link(), discardable));
+    }
+
+    private List<MirrorState> primaries() {
+        return replicas.replicated()
+                .filter(mirror -> mirror.role() == Role.PRIMARY)
+                .toList();
+    }
+
+    private Volume volume(MirrorState mirror) {
+        return context.definition().volume(mirror.volume()).orElseThrow();
+    }
+}

@@ -1,0 +1,22 @@
+package sfo.agent.rules.member.replication;
+
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * What the vote does not store.
+ *
+ * @param releasing the links that have asked for their release, and can therefore never be recorded as current again
+ * @param superseded present once another appliance has claimed the group while this one still has its resources
+ */
+public record VoteMemory(Set<String> releasing, Optional<Superseded> superseded) {
+    public static final VoteMemory EMPTY = new VoteMemory(Set.of(), Optional.empty());
+
+    /**
+     * When to let held writes complete, so that the resources can be released.
+     *
+     * @param releaseAt by the monotonic clock
+     * @param isolated whether the lease had expired, so that no client can learn of these writes
+     */
+    public record Superseded(long releaseAt, boolean isolated) {}
+}

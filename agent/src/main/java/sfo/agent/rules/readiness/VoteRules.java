@@ -1,0 +1,83 @@
+package sfo.agent.rules.readiness;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.ReplicaRecord;
+import sfo.protocol.model.VolumeKind;
+import sfo.protocol.peer.GroupMessage.Propose.Basis;
+
+/** What follows from a {@link ReplicaRecord} for a voter and for a candidate (ADR 0011). */
+public final class VoteRules {
+    private static final Set<Sync> INTACT = Set.of(Sync.REPLICATING, Sync.LOST, Sync.CLEAN);
+
+    private VoteRules() {}
+
+    /** Why the definition leaves the group under the timing rule; empty if it allows the vote. */
+    public static Optional<String> against(GroupDefinition group) {
+        if (group.electorates().stream().anyMatch(voters -> voters.size() < 3)) {
+            return Optional.of("three voters");
+        }
+        if (group.agreed().stream().anyMatch(terms -> terms.lease().isEmpty())
+                && group.autoFailover().isEmpty()) {
+            return Optional.of("a lease or automatic failover");
+        }
+        boolean holds = !group.mirroredVolumes().isEmpty()
+                && group.mirroredVolumes().stream()
+                        .allMatch(volume ->
+                                volume.kind() instanceof VolumeKind.BuiltIn && !volume.mirrorsAsynchronously());
+        return holds ? Optional.empty() : Optional.of("the synchronous built-in mirror for every volume");
+    }
+
+    /** Whether a failover is decided by the voters' records. */
+    public static boolean decides(GroupDefinition group, ReplicaRecord record) {
+        return record.enforced() && against(group).isEmpty();
+    }
+
+    /** Whether a voter with this record agrees that the candidate's replica has every acknowledged write. */
+    public static boolean vouches(ReplicaRecord record, String candidate, Basis basis) {
+        return record.names(candidate)
+                || switch (basis) {
+                    case TIMING -> !record.enforced();
+                    case RECORD -> false;
+                    // The receiver has stored nothing here, so it has no majority that includes this voter.
+                    case HANDOVER -> record.claim().appliance().equals(candidate);
+                };
+    }
+
+    /** Whether every replica is still what its primary left. A record cannot vouch for one that was damaged or promoted. */
+    public static boolean areIntact(GroupDefinition group, List<MirrorState> replicas) {
+        return group.mirroredVolumes().stream()
+                .allMatch(volume -> replicas.stream()
+                        .anyMatch(state -> state.volume().equals(volume.name()) && INTACT.contains(state.sync())));
+    }
+
+    /** @param voter the appliance whose record does not name {@code candidate} */
+    public static Reason outdated(String group, String candidate, String voter) {
+        return ReasonCode.MIRROR_BEHIND.lossy(
+                voter + " has recorded the replicas on " + candidate
+                        + " as outdated: the active appliance may have acknowledged writes without them",
+                "bring the active appliance back; or, to fail over with the local data, run: sfo failover " + group
+                        + " --accept-loss");
+    }
+
+    /** What an operator sees while no majority has stored that the replicas are outdated. */
+    public static Reason held(String group) {
+        return ReasonCode.WRITES_HELD.blocks(
+                "writes are held until a majority of the voters has recorded that the standby's replicas are outdated",
+                "bring another voter back; or, if no other appliance can take the group over, run: sfo resume " + group
+                        + " --override \"REASON\"");
+    }
+
+    /** The rule that protects the group, for {@code sfo check}. */
+    public static String describe(GroupDefinition group, ReplicaRecord record) {
+        return decides(group, record)
+                ? "vote: a majority records an outdated replica before writes continue without it"
+                : "timing: the vote needs " + against(group).orElse("version 0.2.0 or later on every voter");
+    }
+}

@@ -1,0 +1,113 @@
+package sfo.it.simulate;
+
+import java.util.List;
+import java.util.Optional;
+import sfo.agent.rules.group.GroupState;
+import sfo.agent.rules.member.Decision;
+import sfo.agent.rules.member.Memory;
+import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.Member;
+import sfo.agent.rules.member.core.Moment;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Hold;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.ReplicaRecord;
+import sfo.protocol.peer.GroupMessage;
+import sfo.protocol.peer.GroupMessage.Beat;
+import sfo.protocol.peer.GroupMessage.Propose;
+
+/** The {@link Mutation}s of the replica vote. */
+final class VoteDefects {
+    private VoteDefects() {}
+
+    /** The owner takes its own record for a majority's. */
+    static Core releasingEarly() {
+        return new Core() {
+            @Override
+            Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
+                return super.member(me, Mutation.seeing(state, d -> d, state.autoStop(), true), memory, now, input);
+            }
+        };
+    }
+
+    /** The owner sees a synchronous mirror as soon as the standby responds. */
+    static Core clearingEarly() {
+        return new Core() {
+            @Override
+            Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
+                Input seen = input;
+                if (input instanceof Input.Mirrors own) {
+                    seen = new Input.Mirrors(replicating(own.states(), Sync.SOLO, Role.PRIMARY));
+                } else if (input instanceof Input.Received in
+                        && in.message() instanceof Beat beat
+                        && beat.standingBy()) {
+                    seen = new Input.Received(
+                            copy(beat, replicating(beat.mirrors(), Sync.LOST, Role.SECONDARY), beat.replicas()));
+                }
+                return super.member(me, state, memory, now, seen);
+            }
+        };
+    }
+
+    private static List<MirrorState> replicating(List<MirrorState> states, Sync was, Role role) {
+        return states.stream()
+                .map(s -> s.sync() != was || (role == Role.PRIMARY && s.role() != role)
+                        ? s
+                        : new MirrorState(
+                                        s.group(), s.volume(), role, s.claim(), Sync.REPLICATING, s.since(), 0, "", "")
+                                .withHold(Hold.ON))
+                .toList();
+    }
+
+    /** Voters grant a proposal with this basis whatever they have stored, and pass no record on. */
+    static Core ignoringRecords(Propose.Basis basis) {
+        return new Core() {
+            @Override
+            Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
+                Input seen = input instanceof Input.Received in
+                        ? new Input.Received(withoutRecord(in.message(), state))
+                        : input;
+                return super.member(me, state, memory, now, seen);
+            }
+
+            private GroupMessage withoutRecord(GroupMessage message, GroupState state) {
+                if (message instanceof Propose p && p.basis().equals(Optional.of(basis))) {
+                    return new Propose(p.from(), p.group(), p.claim(), p.definitionVersion(), p.heard());
+                }
+                if (message instanceof GroupMessage.Acknowledge a) {
+                    return new GroupMessage.Acknowledge(a.from(), a.group(), a.proposed(), a.highest());
+                }
+                boolean passedOn = message instanceof Beat beat
+                        && beat.standingBy()
+                        && !beat.claim().appliance().equals(beat.from())
+                        && beat.replicas()
+                                .filter(record -> record.isNewerThan(state.replicas()))
+                                .isPresent();
+                return passedOn && message instanceof Beat beat
+                        ? copy(beat, beat.mirrors(), Optional.of(state.replicas()))
+                        : message;
+            }
+        };
+    }
+
+    static Beat copy(Beat b, List<MirrorState> mirrors, Optional<ReplicaRecord> replicas) {
+        return new Beat(
+                b.from(),
+                b.group(),
+                b.boot(),
+                b.definitionVersion(),
+                b.claim(),
+                b.serving(),
+                b.standingBy(),
+                mirrors,
+                b.connections(),
+                b.mark(),
+                b.heard(),
+                b.abstains(),
+                b.leased(),
+                b.leavesFor(),
+                b.autoStopped(),
+                replicas);
+    }
+}

@@ -1,0 +1,14 @@
+package sfo.it.simulate;
+
+/** Why a schedule ends waiting for an operator, although every fault has been repaired. */
+enum Wait {
+    /** A step could be neither completed nor reverted. */
+    FAILED_ROLLBACK,
+    /** A volume has recorded a claim that a lost journal no longer has. */
+    LOST_JOURNAL,
+    /** A peer has writes that the owner of the claim lacks. */
+    SPLIT_BRAIN,
+    CONFLICTING_CLAIMS,
+    /** It is unknown whether the receiver of a handover took over. */
+    UNDECIDED_HANDOVER
+}
