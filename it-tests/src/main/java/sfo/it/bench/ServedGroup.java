@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import sfo.agent.lab.Lab;
 import sfo.agent.lab.NamespaceLab;
 import sfo.agent.lab.Sfo;
@@ -31,6 +32,11 @@ public final class ServedGroup implements AutoCloseable {
 
     /** Before {@link #serve}: a and b get fence devices that only record their state. */
     public void withDummyFences() throws IOException {
+        withDummyFences("");
+    }
+
+    /** @param options further options of the fence agent, each after a comma */
+    public void withDummyFences(String options) throws IOException {
         for (String peer : Lab.APPLIANCES) {
             Path state = Files.writeString(lab.folder().resolve("power-" + peer), "on");
             Path settings = lab.folder().resolve(peer.equals("a") ? "b" : "a").resolve("sfo.conf");
@@ -40,8 +46,8 @@ public final class ServedGroup implements AutoCloseable {
                     Files.readString(settings)
                             .replace(
                                     entry,
-                                    entry + " fence { agent = fence_dummy, options { status_file = \"" + state
-                                            + "\" } },"));
+                                    entry + " fence { agent = fence_dummy, options { status_file = \"" + state + "\""
+                                            + options + " } },"));
         }
     }
 
@@ -80,6 +86,16 @@ public final class ServedGroup implements AutoCloseable {
     public void awaitReady(String active, String standby) throws IOException {
         sfo.awaitMirrors(active, standby, LIMIT);
         sfo.awaitDone(standby, LIMIT, "check", Lab.GROUP);
+    }
+
+    /** Waits until the standby is recorded as current. */
+    public void awaitVote(String active, String standby) throws IOException {
+        sfo.await(
+                active,
+                "every link holds writes",
+                LIMIT,
+                status -> Set.copyOf(Sfo.group(status).findValuesAsText("hold")).equals(Set.of("ON")));
+        awaitReady(active, standby);
     }
 
     public void awaitServedBy(String appliance) throws IOException {

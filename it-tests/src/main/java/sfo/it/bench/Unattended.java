@@ -19,6 +19,7 @@ final class Unattended {
         }
         site.serve(fence ? "" : "--lease 4");
         site.must("a", "group set demo --auto-failover on");
+        site.awaitVote("a", "b");
     }
 
     /** Milliseconds from a power cut to a client's first successful I/O, with a fence device or else with a lease. */
@@ -36,16 +37,17 @@ final class Unattended {
         }
     }
 
-    /** Milliseconds for which a client's write waits after the standby loses power. */
+    /** Milliseconds for which a client's write waits after the standby loses power, under the vote or else the timing rule. */
     static double stall(boolean automatic) throws IOException, InterruptedException {
         try (ServedGroup site = new ServedGroup("a", "b", NamespaceLab.WITNESS)) {
-            site.serve("--lease 4");
             if (automatic) {
-                site.must("a", "group set demo --auto-failover on");
+                serve(site, false);
+            } else {
+                site.serve("");
             }
             try (Workload client = site.lab.writer(PACE)) {
                 client.start();
-                TimeUnit.SECONDS.sleep(3); // until the mirror has the setting
+                TimeUnit.SECONDS.sleep(3); // until the client writes steadily
                 long cut = System.nanoTime();
                 site.lab.cutPower("b");
                 TimeUnit.SECONDS.sleep(1); // so that the next success is not that of a write from before the cut
