@@ -246,6 +246,9 @@ final class QemuVolume {
             return true;
         }
         sides.instant().cut(this, now.target().get());
+        if (vote.isHeld()) {
+            vote.onCut();
+        }
         return false;
     }
 

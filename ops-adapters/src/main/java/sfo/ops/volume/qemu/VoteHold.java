@@ -70,7 +70,7 @@ final class VoteHold {
         }
     }
 
-    /** The link was blocked together with another volume's. May be called without the lock. */
+    /** The agent has blocked the link, so it need not time out. May be called without the lock. */
     void onCut() {
         cut = true;
     }
