@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -49,6 +50,13 @@ class ReturnsOnHostsIT extends LabStories {
             Instant cut = Instant.now();
             takenOverAndReturned.happen();
             aStandsBy();
+            // An agent that has formed its own cluster restarts internally to join the other, which would fail the
+            // undo.
+            sfo.await(
+                    "a",
+                    "a has joined the cluster of b",
+                    LIMIT,
+                    status -> status.path("members").findValuesAsText("state").equals(List.of("up", "up")));
             awaitMore(client, 20);
             awaitMirrors("b", "a");
             sfo.awaitDone("b", LIMIT, "undo", Lab.GROUP, "--dry-run");
