@@ -168,6 +168,14 @@ class SimulationTest {
                 .anyMatch(result -> tells(result, "the handover permit expired, and b is confirmed down"));
     }
 
+    /** The receiver had served, and its report to the giver was lost. */
+    @Test
+    void aMoveEndsWithoutAnOperatorAfterBothAppliancesHaveRebooted() {
+        Simulation.Result result = Simulation.run(new Core(), 4_080_000_252L);
+        assertThat(result.violation()).isEmpty();
+        assertThat(result.waits()).isEmpty();
+    }
+
     @Test
     void aGiverDoesNotTakeTheGroupBackFromAReceiverThatTheWitnessLetWriteAlone() {
         long fenced = 3_000_000_004L;

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.election.Claims;
 import sfo.agent.rules.member.lease.LeaseMachine;
@@ -86,6 +87,9 @@ public final class HandoverReceiver {
             lease.onPermitExtended(validUntil.get());
         } else if (validUntil.isPresent() && !context.isPast(validUntil.get()) && canAccept(permit.claim())) {
             return Optional.of(start(permit, validUntil.get()));
+        } else if (hasServedBeforeReboot(permit.claim())) {
+            // The voters confirm no resume while the giver still waits for this report.
+            context.send(permit.from(), new GroupMessage.Opened(context.self(), context.group(), permit.claim()));
         } else {
             refuse(
                     permit.from(),
@@ -108,6 +112,12 @@ public final class HandoverReceiver {
         Plan plan = sagas.plan(permit.definition(), giver, permit.claim(), permit.targets());
         return sagas.open(new SagaRequest.Open(
                 SagaEvent.Kind.HAND_OVER, plan, permit.claim(), by, Optional.empty(), OptionalLong.of(validUntil)));
+    }
+
+    private boolean hasServedBeforeReboot(Claim claim) {
+        return context.claim().equals(claim)
+                && context.standing() == GroupRules.Standing.UNCONFIRMED
+                && context.journal().servingSaga().isPresent();
     }
 
     private boolean isStartingUnder(Claim claim) {
