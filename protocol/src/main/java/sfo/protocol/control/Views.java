@@ -13,6 +13,7 @@ import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Health;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ServiceRun;
@@ -88,9 +89,37 @@ public final class Views {
             List<BackupView> backups,
             List<Reason> reasons,
             Optional<SagaView> operation,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Drill> drill) {
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Drill> drill,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Health> health) {
         public GroupView {
             drill = Objects.requireNonNullElse(drill, Optional.empty());
+            health = Objects.requireNonNullElse(health, Optional.empty());
+        }
+
+        /** Without the health report of the appliance that owns the claim. */
+        public GroupView(
+                GroupDefinition definition,
+                GroupState state,
+                Claim claim,
+                boolean servedHere,
+                String waiting,
+                List<MirrorState> mirrors,
+                List<BackupView> backups,
+                List<Reason> reasons,
+                Optional<SagaView> operation,
+                Optional<Drill> drill) {
+            this(
+                    definition,
+                    state,
+                    claim,
+                    servedHere,
+                    waiting,
+                    mirrors,
+                    backups,
+                    reasons,
+                    operation,
+                    drill,
+                    Optional.empty());
         }
 
         /** Without a drill. */
@@ -110,7 +139,7 @@ public final class Views {
         /** With the last drill on this appliance. */
         public GroupView withDrill(Optional<Drill> last) {
             return new GroupView(
-                    definition, state, claim, servedHere, waiting, mirrors, backups, reasons, operation, last);
+                    definition, state, claim, servedHere, waiting, mirrors, backups, reasons, operation, last, health);
         }
 
         /** With the newest of {@code all} for each pair of members, as source and keeper. */
@@ -132,7 +161,8 @@ public final class Views {
                     List.copyOf(newest.values()),
                     reasons,
                     operation,
-                    drill);
+                    drill,
+                    health);
         }
     }
 

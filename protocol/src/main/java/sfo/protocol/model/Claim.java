@@ -14,6 +14,7 @@ import java.util.Comparator;
 public record Claim(long generation, String appliance, String id) implements Comparable<Claim> {
     public static final Claim NONE = new Claim(0, "", "");
     private static final String BACK = "back-";
+    private static final String CEDED = "-ceded";
 
     private static final Comparator<Claim> ORDER = Comparator.comparingLong(Claim::generation)
             .thenComparing(Claim::appliance)
@@ -22,6 +23,16 @@ public record Claim(long generation, String appliance, String id) implements Com
     /** One that names another appliance than its maker: the one that held the group before. */
     public static Claim givenBack(long generation, String to, String id) {
         return new Claim(generation, to, BACK + id);
+    }
+
+    /** A claim with which an owner whose storage has failed names its standby. The rules for a returned claim apply. */
+    public static Claim ceded(long generation, String to, String id) {
+        return givenBack(generation, to, id + CEDED);
+    }
+
+    @JsonIgnore
+    public boolean isCeded() {
+        return id.endsWith(CEDED);
     }
 
     @JsonIgnore

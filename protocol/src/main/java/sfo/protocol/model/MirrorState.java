@@ -17,6 +17,7 @@ import java.util.Optional;
  * @param detail for people: the export, the error
  * @param resync present during a resync whose progress is known; never stored
  * @param hold empty if the volume cannot hold writes until a vote; never stored
+ * @param copies empty if nothing is known of any; never stored
  */
 public record MirrorState(
         String group,
@@ -30,8 +31,12 @@ public record MirrorState(
         String link,
         String detail,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ResyncProgress> resync,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Hold> hold) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Hold> hold,
+
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<OtherCopies> copies) {
     public MirrorState {
+        copies = Objects.requireNonNullElse(copies, Optional.<OtherCopies>empty())
+                .filter(it -> !it.equals(OtherCopies.NONE));
         resync = Objects.requireNonNullElse(resync, Optional.empty());
         hold = Objects.requireNonNullElse(hold, Optional.empty());
     }
@@ -49,7 +54,20 @@ public record MirrorState(
             String link,
             String detail,
             Optional<ResyncProgress> resync) {
-        this(group, volume, role, claim, sync, since, earlier, bytesBehind, link, detail, resync, Optional.empty());
+        this(
+                group,
+                volume,
+                role,
+                claim,
+                sync,
+                since,
+                earlier,
+                bytesBehind,
+                link,
+                detail,
+                resync,
+                Optional.empty(),
+                Optional.empty());
     }
 
     /** A state without resync progress. */
@@ -83,17 +101,51 @@ public record MirrorState(
 
     /** The same, with another detail. */
     public MirrorState explained(String why) {
-        return new MirrorState(group, volume, role, claim, sync, since, earlier, bytesBehind, link, why, resync, hold);
+        return new MirrorState(
+                group, volume, role, claim, sync, since, earlier, bytesBehind, link, why, resync, hold, copies);
     }
 
     public MirrorState withResync(Optional<ResyncProgress> progress) {
         return new MirrorState(
-                group, volume, role, claim, sync, since, earlier, bytesBehind, link, detail, progress, hold);
+                group, volume, role, claim, sync, since, earlier, bytesBehind, link, detail, progress, hold, copies);
     }
 
     public MirrorState withHold(Hold next) {
         return new MirrorState(
-                group, volume, role, claim, sync, since, earlier, bytesBehind, link, detail, resync, Optional.of(next));
+                group,
+                volume,
+                role,
+                claim,
+                sync,
+                since,
+                earlier,
+                bytesBehind,
+                link,
+                detail,
+                resync,
+                Optional.of(next),
+                copies);
+    }
+
+    public MirrorState withCopies(OtherCopies next) {
+        return new MirrorState(
+                group,
+                volume,
+                role,
+                claim,
+                sync,
+                since,
+                earlier,
+                bytesBehind,
+                link,
+                detail,
+                resync,
+                hold,
+                Optional.of(next));
+    }
+
+    public OtherCopies otherCopies() {
+        return copies.orElse(OtherCopies.NONE);
     }
 
     public boolean has(Hold wanted) {

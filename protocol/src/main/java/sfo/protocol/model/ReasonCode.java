@@ -82,6 +82,11 @@ public enum ReasonCode {
             "The destination of a move is unreachable",
             "Start the destination and its agent",
             Weight.BLOCKS),
+    FILE_SYSTEM_ERRORS(
+            Area.STORAGE,
+            "A served file system has recorded errors",
+            "Run `sfo resume`, which pauses clients while it [checks and repairs](health.md#file-system-errors) the volume",
+            Weight.WARNS),
     HELD_ELSEWHERE(
             Area.OWNERSHIP,
             "On resume, another member serves the group or knows a higher or conflicting claim",
@@ -125,6 +130,7 @@ public enum ReasonCode {
             Area.OWNERSHIP,
             "A change of members, witnesses or lease is waiting for a majority",
             "Check `sfo members`, or restore the previous values with `sfo group set`",
+            Weight.BLOCKS,
             Weight.WARNS),
     WITNESS(Area.OWNERSHIP, "The command was run on a witness", "Run it on a member", Weight.BLOCKS),
     WITNESS_SILENT(
@@ -381,7 +387,7 @@ public enum ReasonCode {
     NOT_SERVED(
             Area.HOST,
             "A resource of the active group is not working",
-            "Servers and interfaces are restored automatically. Otherwise run `sfo resume`",
+            "The agent [repairs it or hands the group over](health.md). Otherwise run the command that `sfo status` shows",
             Weight.WARNS),
     PATH_MTU(
             Area.HOST,
@@ -397,6 +403,21 @@ public enum ReasonCode {
             Area.HOST,
             "A share exposes the files of a more restricted share",
             "Give each share its own `--path`, or the same restrictions",
+            Weight.WARNS),
+    SPACE_NOT_RESERVED(
+            Area.STORAGE,
+            "A backing file is sparse, and its file system has less free space than the volume can still take",
+            "Free space there, or [replace the backing](rebuilding.md)",
+            Weight.WARNS),
+    SPLIT_BRAIN_COPY(
+            Area.STORAGE,
+            "A member has saved diverged writes as a split-brain copy",
+            "[Recover the files](runbook.md#split-brain) that you need, and delete the copy",
+            Weight.WARNS),
+    STANDBY_FAULT(
+            Area.HOST,
+            "A link or disk of a standby does not work, so it could not serve the group",
+            "Repair it on that appliance",
             Weight.WARNS),
     STARTED_AT_BOOT(
             Area.HOST,

@@ -11,6 +11,7 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Health;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReplicaRecord;
@@ -35,6 +36,7 @@ public sealed interface GroupMessage extends PeerMessage {
      * @param leavesFor the member to which the sender is handing the group over, so that it can prepare; or empty
      * @param autoStopped why the sender starts no more automatic failovers; or empty
      * @param replicas the record that the sender has stored; empty from an agent that stores none
+     * @param health empty from an older agent, from a witness, and before the first probe
      */
     record Beat(
             String from,
@@ -52,9 +54,11 @@ public sealed interface GroupMessage extends PeerMessage {
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean leased,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) String leavesFor,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) String autoStopped,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ReplicaRecord> replicas)
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ReplicaRecord> replicas,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Health> health)
             implements GroupMessage {
         public Beat {
+            health = Objects.requireNonNullElse(health, Optional.empty());
             replicas = Objects.requireNonNullElse(replicas, Optional.empty());
             leavesFor = Objects.requireNonNullElse(leavesFor, "");
             autoStopped = Objects.requireNonNullElse(autoStopped, "");
@@ -93,6 +97,7 @@ public sealed interface GroupMessage extends PeerMessage {
                     leased,
                     leavesFor,
                     autoStopped,
+                    Optional.empty(),
                     Optional.empty());
         }
 

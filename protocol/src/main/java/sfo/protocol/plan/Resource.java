@@ -8,6 +8,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.Nulls;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import sfo.protocol.model.AutoService;
@@ -82,14 +83,24 @@ public sealed interface Resource {
             Volume volume,
             String appliance,
             Claim claim,
-            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean guarded)
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean guarded,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean lossAccepted)
             implements Resource {
+        public PrimaryVolume(String group, Volume volume, String appliance, Claim claim, boolean guarded) {
+            this(group, volume, appliance, claim, guarded, false);
+        }
+
+        /** A replica that is being resynced may then return to its older state. */
+        public PrimaryVolume withLossAccepted(boolean accepted) {
+            return new PrimaryVolume(group, volume, appliance, claim, guarded, accepted);
+        }
+
         public PrimaryVolume(String group, Volume volume, String appliance, Claim claim) {
             this(group, volume, appliance, claim, false);
         }
 
         public PrimaryVolume withGuard(boolean wanted) {
-            return new PrimaryVolume(group, volume, appliance, claim, wanted);
+            return new PrimaryVolume(group, volume, appliance, claim, wanted, lossAccepted);
         }
 
         @Override
@@ -418,7 +429,27 @@ public sealed interface Resource {
      * The interface is up, and its wire is proved by an ARP to the gateway where there is one. It has no routes yet: whatever
      * fails until all of a group's interfaces are opened, no client was served. Its revert takes it down.
      */
-    record RaisedInterface(String group, FailoverInterface definition, String appliance) implements Resource {
+    record RaisedInterface(
+            String group,
+            FailoverInterface definition,
+            String appliance,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Fallback> fallback)
+            implements Resource {
+        /** What proves the link if the gateway answers neither the failover interface nor its NIC. */
+        public enum Fallback {
+            NEIGHBOUR,
+            CARRIER
+        }
+
+        public RaisedInterface {
+            fallback = Objects.requireNonNullElse(fallback, Optional.empty());
+        }
+
+        /** The gateway must answer. */
+        public RaisedInterface(String group, FailoverInterface definition, String appliance) {
+            this(group, definition, appliance, Optional.empty());
+        }
+
         @Override
         public String title() {
             return "link on " + definition.slot();

@@ -9,8 +9,11 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.DrillSchedule;
+import sfo.protocol.model.Fault;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Health;
 import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.OtherCopies;
 import sfo.protocol.model.ReplicaRecord;
 import sfo.protocol.model.ServerSettings;
 import sfo.protocol.peer.GroupMessage;
@@ -118,7 +121,31 @@ final class StoredProtection {
                         true,
                         "",
                         "",
-                        Optional.of(record)),
+                        Optional.of(record),
+                        Optional.empty()),
+                "group-message.beat.health",
+                new GroupMessage.Beat(
+                        "a",
+                        "files",
+                        "boot-1",
+                        3,
+                        Stored.CLAIM,
+                        true,
+                        false,
+                        List.of(waiting.withCopies(new OtherCopies(true, true, List.of("/data/tank.kept-1-a")))),
+                        List.of(),
+                        "m7",
+                        Map.of(),
+                        false,
+                        true,
+                        "",
+                        "",
+                        Optional.empty(),
+                        Optional.of(new Health(
+                                false,
+                                List.of(Fault.Kind.DISK.hangs("tank", "it hangs")),
+                                "to move",
+                                "sfo move files --to b"))),
                 "group-message.propose.basis",
                 new GroupMessage.Propose(
                         "b", "files", Stored.CLAIM, 3, "m7", Optional.of(GroupMessage.Propose.Basis.RECORD)),
