@@ -2,6 +2,9 @@ package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -22,6 +25,15 @@ class DiscardsIT extends AdminScenario {
     /** Below 512 MiB, ext4 uses 1 KiB blocks, and writes are not aligned with the blocks of the backing's file system. */
     @Override
     String volume() {
+        try {
+            for (String appliance : Lab.APPLIANCES) {
+                // A backing file that exists already stays sparse.
+                Files.createDirectories(image(appliance).getParent());
+                Files.write(image(appliance), new byte[0]);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
         return "--size 600M";
     }
 

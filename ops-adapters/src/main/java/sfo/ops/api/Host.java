@@ -41,6 +41,10 @@ public interface Host {
 
     FenceDevices fences();
 
+    default HealthProbes health() {
+        return HealthProbes.NONE;
+    }
+
     /** Where a volume of a group is mounted on any host. */
     Path mountPoint(String group, String volume);
 

@@ -1,6 +1,7 @@
 package sfo.ops.exec;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -8,6 +9,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import sfo.ops.api.HostException;
 
 /** Reads what /proc shows about processes and their mounts. A process may exit at any time. */
@@ -62,6 +64,33 @@ public final class ProcFs {
             return Files.readSymbolicLink(link);
         } catch (IOException closedMeanwhile) {
             return link;
+        }
+    }
+
+    /** Whether a thread of the process is in state D. */
+    public static boolean hasBlockedThread(long pid) {
+        try (Stream<Path> threads = Files.list(Path.of("/proc/" + pid + "/task"))) {
+            return threads.anyMatch(thread ->
+                    stat(thread).filter(fields -> fields[0].equals("D")).isPresent());
+        } catch (IOException | UncheckedIOException ended) {
+            return false;
+        }
+    }
+
+    /** The processor time that the process has used, in clock ticks; 0 if it has ended. */
+    public static long processorTicks(long pid) {
+        return stat(Path.of("/proc/" + pid))
+                .map(fields -> Long.parseLong(fields[11]) + Long.parseLong(fields[12]))
+                .orElse(0L);
+    }
+
+    /** The fields of proc_pid_stat(5) from the state on. */
+    private static Optional<String[]> stat(Path task) {
+        try {
+            String stat = Files.readString(task.resolve("stat"), StandardCharsets.ISO_8859_1);
+            return Optional.of(stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1));
+        } catch (IOException ended) {
+            return Optional.empty();
         }
     }
 }

@@ -26,6 +26,7 @@ final class Iscsi implements AutoCloseable {
     private static final int MAX_DATA = 1 << 20;
 
     private static final int LOGIN = 0x43;
+    private static final int LOGOUT = 0x46;
     /** Stages of a login, and where one leads. */
     private static final int SECURITY = 0;
 
@@ -88,13 +89,23 @@ final class Iscsi implements AutoCloseable {
     /** Connects and logs in. @throws IOException with what the target said against it */
     Iscsi(InetAddress server, int port, String initiator, String target, Optional<Chap> chap, int millis)
             throws IOException {
+        this(server, port, millis);
+        try {
+            logIn(initiator, target, chap);
+        } catch (IOException e) {
+            socket.close();
+            throw e;
+        }
+    }
+
+    /** Only connects. */
+    Iscsi(InetAddress server, int port, int millis) throws IOException {
         try {
             socket.setSoTimeout(millis);
             socket.setTcpNoDelay(true);
             socket.connect(new InetSocketAddress(server, port), millis);
             out = socket.getOutputStream();
             in = new DataInputStream(socket.getInputStream());
-            logIn(initiator, target, chap);
         } catch (IOException e) {
             socket.close();
             throw e;
@@ -140,8 +151,25 @@ final class Iscsi implements AutoCloseable {
         }
     }
 
-    /** A step of the login. */
-    private Pdu logIn(int qualifier, int stage, String keys) throws IOException {
+    /** Logs in for discovery and out again, unless the target refuses that. */
+    void discover() throws IOException {
+        Pdu said = exchange(
+                ThreadLocalRandom.current().nextInt(),
+                OPERATION | ON_TO_WORK,
+                "InitiatorName=iqn.2026-01.invalid.sfo:health\0SessionType=Discovery\0HeaderDigest=None\0DataDigest=None\0"
+                        + "MaxRecvDataSegmentLength=262144\0DefaultTime2Wait=2\0DefaultTime2Retain=0\0ErrorRecoveryLevel=0\0");
+        if (said.header().getShort(36) == 0 && (said.header().get(1) & ON_TO_WORK) == ON_TO_WORK) {
+            send(
+                    header(LOGOUT, 0x80)
+                            .putInt(16, 2)
+                            .putInt(24, command)
+                            .putInt(28, said.header().getInt(24) + 1),
+                    new byte[0]);
+            read();
+        }
+    }
+
+    private Pdu exchange(int qualifier, int stage, String keys) throws IOException {
         ByteBuffer request = header(LOGIN, stage);
         request.put(8, (byte) 0x80).putInt(9, qualifier).put(13, (byte) 1);
         // of all steps: the first task
@@ -151,6 +179,12 @@ final class Iscsi implements AutoCloseable {
         if (said.kind() != LOGIN_REPLY) {
             throw new IOException(String.format("unexpected login response: opcode 0x%02x", said.kind()));
         }
+        return said;
+    }
+
+    /** A step of the login. */
+    private Pdu logIn(int qualifier, int stage, String keys) throws IOException {
+        Pdu said = exchange(qualifier, stage, keys);
         int refusal = said.header().getShort(36);
         if (refusal != 0) {
             throw new IOException(REFUSALS.getOrDefault(refusal, String.format("login status 0x%04x", refusal)));

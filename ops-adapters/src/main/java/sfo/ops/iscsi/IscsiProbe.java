@@ -15,10 +15,17 @@ import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
 
 /** Asks each disk of a group's targets as an initiator inside the group host: logs in, reads its serial, size and first block. */
-final class IscsiProbe {
+public final class IscsiProbe {
     private static final int PATIENCE = 2000;
 
     private IscsiProbe() {}
+
+    /** Logs in to a discovery session. A refusal is an answer too. Call in the group's network namespace. */
+    public static void ping(InetAddress server, int millis) throws IOException {
+        try (Iscsi session = new Iscsi(server, IscsiServerAdapter.PORT, millis)) {
+            session.discover();
+        }
+    }
 
     /**
      * What was said instead, by a target's name, or its name and LUN; nothing for those that answer.

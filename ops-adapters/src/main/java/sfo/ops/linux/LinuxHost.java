@@ -19,6 +19,7 @@ import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.Drills;
 import sfo.ops.api.FenceDevices;
+import sfo.ops.api.HealthProbes;
 import sfo.ops.api.Host;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
@@ -34,6 +35,7 @@ import sfo.ops.exec.Systemd;
 import sfo.ops.exec.Tools;
 import sfo.ops.faults.Faults;
 import sfo.ops.fence.FenceAgents;
+import sfo.ops.health.HostHealth;
 import sfo.ops.iscsi.AllocatedFiles;
 import sfo.ops.iscsi.AnsweringTargetsAdapter;
 import sfo.ops.iscsi.IscsiServerAdapter;
@@ -110,6 +112,7 @@ public final class LinuxHost implements Host, AutoCloseable {
     private final Settings settings;
     private final UnitAdapter units;
     private final ReplicaDrills drills;
+    private final HealthProbes health;
     private final Map<String, List<Adapter<? extends Resource>>> families = new TreeMap<>();
 
     /** @param keys for what this process itself sends to other agents */
@@ -159,13 +162,23 @@ public final class LinuxHost implements Host, AutoCloseable {
                                         new AnsweringTargetsAdapter(this::mountPoint)))
                         .toList()));
         units = new UnitAdapter(exec, settings.appliance(), settings.allowedUnits(), Path.of("/run/systemd/system"));
+        FileSystemCheck checker =
+                new FileSystemCheck(exec, mirror::disk, settings.run().resolve("fsck"));
+        health = new HostHealth(new HostHealth.Parts(
+                exec,
+                network.linkProbes(settings.appliance()),
+                checker,
+                mirror::health,
+                mirror::disk,
+                this::mountPoint,
+                offline::withheld));
         families.put("unit", List.of(units));
         families.put(
                 "volume",
                 List.of(
                         new AfterDrills(mirror.primary(), drills),
                         mirror.mirrored(),
-                        new FileSystemCheck(exec, mirror::disk, settings.run().resolve("fsck")),
+                        checker,
                         new FileSystemMount(exec, mirror::disk),
                         new PoolImport(exec, mirror::disk)));
         families.put("network", network.adapters());
@@ -233,6 +246,11 @@ public final class LinuxHost implements Host, AutoCloseable {
     @Override
     public LifeProbe probe() {
         return network.probe();
+    }
+
+    @Override
+    public HealthProbes health() {
+        return health;
     }
 
     @Override
@@ -331,7 +349,7 @@ public final class LinuxHost implements Host, AutoCloseable {
 
     @Override
     public List<Reason> unusable(GroupDefinition group, Call call) throws HostException {
-        List<Reason> found = new ArrayList<>(network.deadLinks(group, settings.appliance(), call));
+        List<Reason> found = new ArrayList<>(network.hostLinkFaults(group, settings.appliance()));
         found.addAll(offline.report(group, mounts(group)));
         for (String unit : group.units()) {
             units.outage(group.name(), unit, call).ifPresent(found::add);

@@ -16,6 +16,7 @@ import sfo.ops.volume.DrbdProvider;
 import sfo.ops.volume.ExistingVolumes;
 import sfo.ops.volume.Growth;
 import sfo.ops.volume.Mirror;
+import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.drbd.DrbdGrowth;
 import sfo.ops.volume.drbd.DrbdMirror;
 import sfo.ops.volume.fs.FileSystemGrowth;
@@ -120,6 +121,13 @@ public final class VolumeBackEnds implements Mirror {
     /** The file, device or directory that holds the volume while it is primary. */
     public Path disk(String group, Volume volume) {
         return backEnd(volume).disk().apply(group);
+    }
+
+    public VolumeHealth health(String group, Volume volume) {
+        if (volume.kind() instanceof VolumeKind.BuiltIn) {
+            return own.health(group, volume);
+        }
+        return volume.bySnapshots() ? VolumeHealth.NONE : VolumeHealth.ofDevice(exec, volume, disk(group, volume));
     }
 
     @Override

@@ -1,6 +1,5 @@
 package sfo.ops.network;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import sfo.ops.api.Adapter;
@@ -10,9 +9,7 @@ import sfo.ops.api.Lack;
 import sfo.ops.api.LifeProbe;
 import sfo.ops.exec.Exec;
 import sfo.protocol.control.Views.NicView;
-import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
-import sfo.protocol.model.Nic;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.plan.Resource;
@@ -73,31 +70,19 @@ public final class Network implements AutoCloseable {
         linkWatch.start(listener);
     }
 
-    /** The failover interfaces of a served group whose NIC is missing or has no carrier, or that the host cannot reach. */
-    public List<Reason> deadLinks(GroupDefinition group, String appliance, Call call) throws HostException {
-        List<Reason> found = new ArrayList<>();
-        for (FailoverInterface slot : group.interfaces()) {
-            Nic nic = ClosedInterfaceAdapter.nic(slot, appliance);
-            boolean alive = nic.use() == Nic.Use.SPARE
-                    ? ip.link(Namespace.of(group.name()), slot.slot(), call)
-                            .filter(Ip.Link::carrier)
-                            .isPresent()
-                    : linkWatch.links(call).stream()
-                            .anyMatch(link -> link.name().equals(nic.device()) && link.carrier());
-            if (!alive) {
-                found.add(ReasonCode.NOT_SERVED.warns(
-                        "clients cannot reach " + slot.slot() + ": NIC " + nic.device() + " of " + appliance
-                                + " is missing or has no carrier",
-                        "bring the NIC up; the interface is then restored automatically"));
-            } else {
-                open.hostLinkFault(group.name(), slot.slot())
-                        .ifPresent(fault -> found.add(ReasonCode.NOT_SERVED.warns(
+    public LinkProbes linkProbes(String appliance) {
+        return new LinkProbes(ip, linkWatch, probe(), appliance);
+    }
+
+    /** The failover interfaces of a served group that the host itself cannot reach. */
+    public List<Reason> hostLinkFaults(GroupDefinition group, String appliance) {
+        return group.interfaces().stream()
+                .flatMap(slot -> open.hostLinkFault(group.name(), slot.slot()).stream()
+                        .map(fault -> ReasonCode.NOT_SERVED.warns(
                                 "clients on " + appliance + " itself cannot reach " + slot.slot() + ": " + fault,
                                 "correct this on " + appliance
-                                        + "; the agent retries. Other clients are not affected")));
-            }
-        }
-        return found;
+                                        + "; the agent retries. Other clients are not affected")))
+                .toList();
     }
 
     /** See {@link sfo.ops.api.Host#connections}; starts no process. */

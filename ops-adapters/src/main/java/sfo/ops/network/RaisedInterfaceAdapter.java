@@ -12,6 +12,8 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -28,6 +30,8 @@ import sfo.protocol.plan.Resource.RaisedInterface;
  * answer before {@link OpenInterfaceAdapter} gives the interface its routes.
  */
 final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
+    private static final Logger LOG = LoggerFactory.getLogger(RaisedInterfaceAdapter.class);
+
     static final String STATE = "state";
 
     private final Ip ip;
@@ -160,7 +164,10 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
             Set<InetAddress> answered = inquiry.run(Inquiry.Rhythm.PATIENT, a -> a.size() == gateways.size(), call)
                     .keySet();
             for (Map.Entry<InetAddress, InetAddress> asked : gateways.entrySet()) {
-                if (!answered.contains(asked.getKey())) {
+                if (!answered.contains(asked.getKey()) && resource.fallback().isPresent()) {
+                    proveWithoutGateway(resource, group, link, gateways, !answered.isEmpty(), call);
+                    return;
+                } else if (!answered.contains(asked.getKey())) {
                     String nic = ClosedInterfaceAdapter.nic(definition, resource.appliance())
                             .device();
                     throw new HostException("gateway " + asked.getKey().getHostAddress() + " is not responding to "
@@ -172,8 +179,33 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
         }
     }
 
-    /** Without a gateway: somebody whom this host knows to be there; silence is told, no more. */
-    private void proveByNeighbours(RaisedInterface resource, Namespace group, Ip.Link link, Call call)
+    /** The router may be down while clients on the group's own network can still be served. */
+    private void proveWithoutGateway(
+            RaisedInterface resource,
+            Namespace group,
+            Ip.Link link,
+            Map<InetAddress, InetAddress> gateways,
+            boolean oneAnswered,
+            Call call)
+            throws HostException {
+        String silent = "gateway "
+                + gateways.keySet().stream().map(InetAddress::getHostAddress).collect(Collectors.joining(", "))
+                + " is not responding";
+        Nic nic = ClosedInterfaceAdapter.nic(resource.definition(), resource.appliance());
+        if (!oneAnswered && nic.use() == Nic.Use.SHARED) {
+            refuseFilteredMac(nic.device(), group, link, gateways, call);
+        }
+        boolean proved = oneAnswered || proveByNeighbours(resource, group, link, call);
+        if (!proved && resource.fallback().orElseThrow() == RaisedInterface.Fallback.NEIGHBOUR) {
+            throw new HostException(
+                    silent + " on NIC " + nic.device()
+                            + ", and neither is any neighbour; check the cable, the switch port and the VLAN; if only the router is down, fail over with --override");
+        }
+        LOG.warn("{} on {}; only clients on its own network can reach {}", silent, link.name(), resource.group());
+    }
+
+    /** Without a gateway: somebody whom this host knows to be there; returns whether one answered. */
+    private boolean proveByNeighbours(RaisedInterface resource, Namespace group, Ip.Link link, Call call)
             throws HostException {
         FailoverInterface definition = resource.definition();
         Map<InetAddress, InetAddress> known = new LinkedHashMap<>();
@@ -194,17 +226,16 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
             try (Inquiry inquiry = new Inquiry()) {
                 inquiry.neighbours(group, link, known, call);
                 if (!inquiry.run(Inquiry.Rhythm.SHORT, a -> !a.isEmpty(), call).isEmpty()) {
-                    return;
+                    return true;
                 }
             }
             refuseFilteredMac(nic, group, link, known, call);
-            call.progress()
-                    .accept("none of " + known.size() + " known neighbours responded on " + definition.slot()
-                            + " (no gateway is set)");
+            call.progress().accept("none of " + known.size() + " known neighbours responded on " + definition.slot());
         }
         if (!awaitCarrier(ip, group, definition.slot(), call).carrier()) {
             throw new HostException("NIC " + nic + " has no carrier; check its cable and switch port");
         }
+        return false;
     }
 
     /** If neighbours answer the NIC but not the failover interface on it, the switch drops frames of the second MAC address. */

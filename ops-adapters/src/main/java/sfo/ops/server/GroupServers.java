@@ -26,6 +26,7 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.ProcFs;
 import sfo.ops.exec.Systemd;
 import sfo.ops.network.Namespace;
 import sfo.protocol.model.Names;
@@ -42,6 +43,9 @@ public final class GroupServers {
     private static final Path RUN = Path.of("/run");
     /** Within which a server's command begins, or never does. */
     private static final Duration START = Duration.ofSeconds(10);
+
+    private static final Duration EXTENSION = Duration.ofSeconds(30);
+    private static final Duration LONGEST_START = Duration.ofMinutes(15);
     /** Each poll takes processor time that a starting server needs. */
     private static final Duration POLL = Duration.ofMillis(8);
 
@@ -348,6 +352,45 @@ public final class GroupServers {
                         call);
         // not there: the thread that waits for an end would hold on to the namespace
         watch(server, found(server));
+    }
+
+    /** A wait for a server, which can be repeated after its time has run out. */
+    @FunctionalInterface
+    public interface Wait {
+        void run(Call call) throws HostException;
+    }
+
+    /**
+     * Waits past the deadline for as long as the server's main process is working, as it is on an overloaded host.
+     * Returns the call with which to continue.
+     */
+    public Call whileBusy(Server server, Call call, Wait wait) throws HostException {
+        long giveUpAt = System.nanoTime() + LONGEST_START.toNanos();
+        for (Call current = call; ; current = extended(call)) {
+            try {
+                wait.run(current);
+                return current.equals(call) && !call.left().isZero() ? call : extended(call);
+            } catch (HostException e) {
+                if (!current.left().isZero() || System.nanoTime() - giveUpAt > 0 || !isBusy(server)) {
+                    throw e;
+                }
+                LOG.info("{} is still working; waiting longer", server.unit());
+            }
+        }
+    }
+
+    private static Call extended(Call call) {
+        return new Call(call.tag(), System.nanoTime() + EXTENSION.toNanos(), call.progress());
+    }
+
+    private static boolean isBusy(Server server) throws HostException {
+        String pid = RunFiles.read(server.file(BEGUN)).strip();
+        if (!pid.matches("\\d+")) {
+            return false;
+        }
+        long before = ProcFs.processorTicks(Long.parseLong(pid));
+        RunFiles.pause(Duration.ofSeconds(1));
+        return ProcFs.processorTicks(Long.parseLong(pid)) - before >= 2 || ProcFs.hasBlockedThread(Long.parseLong(pid));
     }
 
     /** A condition that a server is about to meet. */

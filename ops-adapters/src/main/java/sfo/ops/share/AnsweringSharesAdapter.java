@@ -66,17 +66,26 @@ public final class AnsweringSharesAdapter implements Adapter<AnsweringShares> {
     /** Asks again, for a moment, who did not answer. @throws HostException that names them */
     @Override
     public void apply(AnsweringShares resource, Call call) throws HostException {
-        long patience = Math.min(PATIENCE.toNanos(), call.left().toNanos());
-        long giveUpAt = System.nanoTime() + patience;
+        long giveUpAt =
+                System.nanoTime() + Math.min(PATIENCE.toNanos(), call.left().toNanos());
+        Duration limit = call.left();
+        Call current = call;
+        int left = resource.shares().size();
         Map<String, String> silent = silent(resource, resource.shares(), call);
         while (!silent.isEmpty()) {
+            if (silent.size() < left) {
+                // On an overloaded host, one late answer ends a round. The next round continues from there.
+                left = silent.size();
+                giveUpAt = System.nanoTime() + PATIENCE.toNanos();
+                current = Call.of(call.tag(), limit);
+            }
             if (System.nanoTime() > giveUpAt) {
                 throw new HostException(
                         "shares of " + resource.group() + " are not responding in the group's network namespace at "
                                 + resource.address() + ": " + words(silent) + "; check the SMB and NFS server logs");
             }
             RunFiles.pause(RETRY);
-            silent = silent(resource, still(resource.shares(), silent), call);
+            silent = silent(resource, still(resource.shares(), silent), current);
         }
     }
 

@@ -91,14 +91,27 @@ public record Backing(Path path, Volume volume) {
         }
     }
 
-    public void needLargeEnough() throws HostException {
+    /** The size of the file or device, which may exceed that of the volume. */
+    public long bytes() throws HostException {
         try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-            if (channel.size() < volume.bytes()) {
-                throw new HostException(path + " has " + channel.size() + " bytes; volume " + volume.name() + " needs "
-                        + volume.bytes());
-            }
+            return channel.size();
         } catch (IOException e) {
             throw new HostException("cannot read " + path + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** The space that the file takes on its file system. */
+    public long allocatedBytes(Exec exec, Call call) throws HostException {
+        return 512
+                * Long.parseLong(exec.need(call, "stat", "-L", "-c", "%b", path.toString())
+                        .strip());
+    }
+
+    public void needLargeEnough() throws HostException {
+        long bytes = bytes();
+        if (bytes < volume.bytes()) {
+            throw new HostException(
+                    path + " has " + bytes + " bytes; volume " + volume.name() + " needs " + volume.bytes());
         }
     }
 

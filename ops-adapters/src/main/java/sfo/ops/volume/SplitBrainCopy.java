@@ -18,7 +18,10 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Native;
 import sfo.ops.volume.state.MirrorRecord;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.OtherCopies;
 
 /**
  * A split-brain copy: the data of a volume that was written while standalone, saved as {@code VOLUME.kept-CLAIM} before
@@ -85,6 +88,17 @@ public final class SplitBrainCopy {
         }
         found.sort(null);
         return found;
+    }
+
+    /** The state with the volume's finished copies in that folder. */
+    public static MirrorState listed(MirrorState state, Path folder) throws HostException {
+        List<String> copies =
+                in(folder, state.volume()).stream().map(Path::toString).toList();
+        OtherCopies known = state.otherCopies();
+        return copies.isEmpty()
+                ? state
+                : state.explainedToo("split-brain copy saved in " + String.join(", ", copies))
+                        .withCopies(new OtherCopies(known.peerComplete(), known.older(), copies));
     }
 
     private static String prefix(String volume) {
@@ -168,9 +182,13 @@ public final class SplitBrainCopy {
         }
     }
 
-    private long allocated(Exec exec, Call call) throws HostException {
-        String blocks = exec.need(call, "stat", "-L", "-c", "%b", backing.path().toString());
-        return 512 * Long.parseLong(blocks.strip());
+    /** A reserved file is allocated in full, but only the pieces with data are copied. */
+    private long allocated(Exec exec, Call call) throws HostException, IOException {
+        long pieces = 0;
+        for (long at = Native.nextData(backing.path(), 0); at < backing.volume().bytes(); pieces++) {
+            at = Native.nextData(backing.path(), (at / PIECE + 1) * PIECE);
+        }
+        return Math.min(pieces * PIECE, backing.allocatedBytes(exec, call));
     }
 
     private void run() {

@@ -191,7 +191,7 @@ class HostLinkTest {
         open("a", Lan.usual());
 
         assertThat(lan.ip.link(A, LINK, Lan.call())).isEmpty();
-        assertThat(lan.network("a").deadLinks(GROUP, "a", Lan.call())).isEmpty();
+        assertThat(lan.network("a").hostLinkFaults(GROUP, "a")).isEmpty();
     }
 
     @ParameterizedTest
@@ -302,7 +302,7 @@ class HostLinkTest {
                 }
             }
             assertThat(seenBy(Lan.A, Lan.CLIENT, Lan.V4)).isEqualTo(Lan.address("10.77.0.13"));
-            assertThat(network.deadLinks(GROUP, "a", Lan.call()))
+            assertThat(network.hostLinkFaults(GROUP, "a"))
                     .singleElement()
                     .satisfies(reason -> assertThat(reason.text()).contains("a itself cannot reach fo0"));
         }

@@ -14,6 +14,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
@@ -72,6 +73,39 @@ class GroupServersTest {
         assertThat(MountTable.at(server, Path.of("/run/sfo/state"))).isEqualTo("0:24 /sfo/state");
         assertThat(MountTable.at(host, Path.of("/srv/my tank/data"))).isEqualTo("7:0 /data");
         assertThat(MountTable.at(server, Path.of("/srv/my tank/data"))).isEqualTo("8:1 /srv/my tank/data");
+    }
+
+    @Test
+    @HostTest
+    void waitsPastTheDeadlineOnlyForAServerThatIsWorking() throws Exception {
+        GroupHostLab.assumeHost();
+        try (GroupHostLab lab = new GroupHostLab("svbusy")) {
+            GroupServers servers = new GroupServers(lab.exec, dir);
+            Server server = servers.server(lab.group, "smb");
+            AtomicInteger waits = new AtomicInteger();
+            GroupServers.Wait secondTime = call -> servers.await(server, () -> "start", () -> waits.get() > 0, call);
+            GroupServers.Wait counted = call -> {
+                try {
+                    secondTime.run(call);
+                } finally {
+                    waits.incrementAndGet();
+                }
+            };
+            try {
+                servers.start(server, List.of("sha256sum", "/dev/zero"), List.of(), GroupHostLab.call(20));
+                assertThat(servers.whileBusy(server, GroupHostLab.call(3), counted)
+                                .left())
+                        .isPositive();
+                servers.stop(server, Duration.ZERO, GroupHostLab.call(20));
+
+                waits.set(0);
+                servers.start(server, List.of("sleep", "600"), List.of(), GroupHostLab.call(20));
+                assertThatThrownBy(() -> servers.whileBusy(server, GroupHostLab.call(3), counted))
+                        .isInstanceOf(HostException.class);
+            } finally {
+                servers.stop(server, Duration.ZERO, GroupHostLab.call(20));
+            }
+        }
     }
 
     @Test

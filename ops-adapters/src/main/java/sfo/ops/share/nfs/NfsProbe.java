@@ -74,6 +74,13 @@ public final class NfsProbe {
         return said;
     }
 
+    /** Calls the NULL procedure, which a worker thread answers. Call in the group's network namespace. */
+    public static void ping(InetAddress server, int millis) throws IOException {
+        try (Rpc nfs = new Rpc(server, 2049, millis)) {
+            nfs.call(NFS, 3, 0, new Rpc.Xdr());
+        }
+    }
+
     private static Map<String, String> session(String address, List<NfsExport> exports, Call call) {
         Map<String, String> said = new LinkedHashMap<>();
         InetAddress server = Cidr.literal("address", address);

@@ -6,7 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -170,9 +172,10 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
                 && !lostMonitor(server, config)
                 && showExports(server, call).ok()
                 && servers.hiddenFrom(server, seen).isEmpty();
+        Call rest = call;
         if (!inPlace) {
-            start(resource, server, config, seen, call);
-            ServerResolver.install(exec, servers, server, resource.shares(), call);
+            rest = start(resource, server, config, seen, call);
+            ServerResolver.install(exec, servers, server, resource.shares(), rest);
         } else if (!loaded.equals(config) || !there.equals(config)) {
             if (!there.equals(loaded)) {
                 // after a change that was cut off it may have read either; if this one is, too, it is started anew
@@ -180,23 +183,37 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
             }
             call.progress().accept("updating the NFS exports of " + server.group() + " without a restart");
             ServerResolver.install(exec, servers, server, resource.shares(), call);
-            reload(server, config, call);
+            rest = reload(server, config, call);
         }
-        awaitExports(server, exports, call);
+        awaitExports(server, exports, rest);
         RunFiles.write(server.file(LOADED), config);
     }
 
     private void awaitExports(Server server, String exports, Call call) throws HostException {
         AtomicReference<String> served = new AtomicReference<>("");
-        GroupServers.Condition complete = () -> {
-            served.set(exports(showExports(server, call).out()));
-            return exports.isEmpty() || exports.equals(served.get());
-        };
-        servers.await(server, () -> "serve '" + exports + "' (currently serving '" + served + "')", complete, call);
+        AtomicBoolean answered = new AtomicBoolean();
+        Supplier<String> goal = () -> "serve '" + exports + "' (currently serving '" + served + "')";
+        // Ganesha answers once it has read all its exports. After that, answering is what keeps it busy.
+        GroupServers.Wait complete = wait -> servers.await(
+                server,
+                goal,
+                () -> {
+                    Exec.Output reply = showExports(server, wait);
+                    answered.set(reply.ok());
+                    served.set(exports(reply.out()));
+                    return exports.isEmpty() || exports.equals(served.get());
+                },
+                wait);
+        servers.whileBusy(server, call, wait -> {
+            if (answered.get()) {
+                throw new HostException("timed out while waiting for the NFS server to " + goal.get());
+            }
+            complete.run(wait);
+        });
     }
 
     /** Exports that were added over D-Bus would be lost by this; so all of them are in the file. */
-    private void reload(Server server, String config, Call call) throws HostException {
+    private Call reload(Server server, String config, Call call) throws HostException {
         Path log = server.file("ganesha.log");
         int read = RunFiles.read(log).length();
         RunFiles.write(server.file(CONF), config);
@@ -215,10 +232,11 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
             }
             return complete;
         };
-        servers.await(server, () -> "reload its exports", reloaded, call);
+        return servers.whileBusy(
+                server, call, wait -> servers.await(server, () -> "reload its exports", reloaded, wait));
     }
 
-    private void start(NfsServer resource, Server server, String config, List<Path> seen, Call call)
+    private Call start(NfsServer resource, Server server, String config, List<Path> seen, Call call)
             throws HostException {
         PortMapper.require();
         stop(server, call);
@@ -249,10 +267,11 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         if (!synced) {
             durable(state, call);
         }
-        servers.awaitListening(server, PORT, call);
+        Call rest = servers.whileBusy(server, call, wait -> servers.awaitListening(server, PORT, wait));
         if (synced) {
-            Preload.requireSynced(servers, server, call);
+            Preload.requireSynced(servers, server, rest);
         }
+        return rest;
     }
 
     /** Ganesha keeps one directory per client, below one per cluster node. */

@@ -60,13 +60,21 @@ final class Smb2 implements AutoCloseable {
 
     /** Connects and opens a session that belongs to nobody. @throws IOException with what the server said against it */
     Smb2(InetAddress server, int port, int millis) throws IOException {
+        this(server, port, millis, true);
+    }
+
+    /** Without a session, it only negotiates the protocol. */
+    Smb2(InetAddress server, int port, int millis, boolean withSession) throws IOException {
         try {
             socket.setSoTimeout(millis);
             socket.setTcpNoDelay(true);
             socket.connect(new InetSocketAddress(server, port), millis);
             out = socket.getOutputStream();
             in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
-            open();
+            negotiate();
+            if (withSession) {
+                open();
+            }
         } catch (IOException e) {
             socket.close();
             throw e;
@@ -77,13 +85,16 @@ final class Smb2 implements AutoCloseable {
         return STATUS.getOrDefault(status, String.format("SMB status 0x%08X", status));
     }
 
-    private void open() throws IOException {
+    private void negotiate() throws IOException {
         // dialects 2.1, 3.0 and 3.0.2, which need nothing more to begin with; signing is possible, not wanted
         ByteBuffer negotiate = body(42);
         negotiate.putShort((short) 36).putShort((short) 3).putShort((short) 1);
         negotiate.position(36);
         negotiate.putShort((short) 0x210).putShort((short) 0x300).putShort((short) 0x302);
         need("negotiation", ask(NEGOTIATE, negotiate), 0);
+    }
+
+    private void open() throws IOException {
         // Unicode, ask for the target, NTLM, extended session security
         ByteBuffer hello = ntlm(1, 32).putInt(12, 0x00080205);
         need("session", ask(SESSION_SETUP, setup(hello)), MORE);

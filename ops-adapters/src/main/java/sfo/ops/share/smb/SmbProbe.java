@@ -35,6 +35,11 @@ public final class SmbProbe {
         return ask(group, address, shares, true, call);
     }
 
+    /** Negotiates the protocol, which needs no domain controller. Call in the group's network namespace. */
+    public static void ping(InetAddress server, int millis) throws IOException {
+        new Smb2(server, PORT, millis, false).close();
+    }
+
     /** The same by a connection alone, which is half the work: whether the server has these shares. */
     Map<String, String> known(String group, List<Share> shares, Call call) throws HostException {
         return ask(group, LOOPBACK, shares, false, call);

@@ -217,9 +217,9 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         }
         command.addAll(List.of("smbd", "--foreground", "--no-process-group", "--configfile=" + server.file(CONF)));
         servers.start(server, command, seen, call);
-        servers.awaitListening(server, PORT, call);
+        Call rest = servers.whileBusy(server, call, wait -> servers.awaitListening(server, PORT, wait));
         if (synced) {
-            Preload.requireSynced(servers, server, call);
+            Preload.requireSynced(servers, server, rest);
         }
         RunFiles.write(server.file(LOADED), config);
     }

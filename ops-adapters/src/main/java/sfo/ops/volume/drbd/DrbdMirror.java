@@ -290,7 +290,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
             }
             try {
                 examine(side, call);
-                return side.state(side.file.need(), call);
+                return SplitBrainCopy.listed(side.state(side.file.need(), call), data.resolve(group));
             } catch (HostException e) {
                 MirrorRecord is = record.get();
                 return new MirrorState(

@@ -1,12 +1,15 @@
 package sfo.ops.volume.fs;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.ProcFs;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
@@ -27,8 +30,27 @@ public final class BusyMounts {
                 point, mount -> !(volume.hasPool() && mount.type().endsWith("zfs")), process -> !own.contains(process));
         return users.isEmpty()
                 ? Optional.empty()
-                : Optional.of(ReasonCode.MOUNT_BUSY.blocks(
-                        point + " is in use by " + String.join(", ", users),
-                        "stop or unmount these before the undo or move"));
+                : Optional.of(ReasonCode.MOUNT_BUSY
+                        .blocks(
+                                point + " is in use by " + String.join(", ", users),
+                                "stop or unmount these before the undo or move")
+                        .about("volume:" + volume.name()));
+    }
+
+    /** Kills the processes that use the file system which is mounted there, and returns their names. */
+    public static Set<String> kill(Path point) throws HostException {
+        Set<String> killed = new TreeSet<>();
+        if (Mounts.at(point).isPresent()) {
+            List<Path> processes = new ArrayList<>();
+            Mounts.users(point, mount -> false, processes::add);
+            for (Path process : processes) {
+                long pid = Long.parseLong(String.valueOf(process.getFileName()));
+                if (pid != 1 && pid != ProcessHandle.current().pid()) {
+                    killed.add(ProcFs.name(process));
+                    ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly);
+                }
+            }
+        }
+        return killed;
     }
 }

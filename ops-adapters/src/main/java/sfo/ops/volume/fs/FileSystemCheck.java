@@ -14,7 +14,7 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.CheckedFileSystem;
 
-/** Checks and repairs the file system of a replica that is not crash-consistent, before it is mounted. */
+/** Checks and repairs the file system of a volume that may be damaged, before it is mounted. */
 public final class FileSystemCheck implements Adapter<CheckedFileSystem> {
     /** Lower exit codes of e2fsck mean that the file system is clean now. */
     private static final int E2FSCK_UNCORRECTED = 4;
@@ -75,17 +75,46 @@ public final class FileSystemCheck implements Adapter<CheckedFileSystem> {
             case BTRFS -> exec.run(call, "btrfs", "check", "--readonly", disk);
             case ZFS -> throw new IllegalArgumentException("ZFS has no offline check");
         };
-        if (result.exit() >= (volume.fileSystem() == Volume.FileSystem.EXT4 ? E2FSCK_UNCORRECTED : 1)) {
-            String report = (result.out() + result.err()).strip();
+        if (isDamaged(volume, result)) {
             throw new HostException("the file system of volume " + volume.name() + " is damaged: "
-                    + report.substring(Math.max(0, report.length() - REPORTED_CHARACTERS))
-                    + "; to serve it anyway, run: sfo failover " + resource.group() + " --accept-loss --skip "
+                    + report(result)
+                    + "; to serve it anyway, repeat the command with --skip "
                     + ResourceNames.fileSystemCheck(volume));
         }
     }
 
+    /** Makes only the repairs that need no decision, and returns the checker's report if damage is left. */
+    public Optional<String> safeCheck(String group, Volume volume, Call call) throws HostException {
+        String disk = disks.apply(group, volume).toString();
+        Exec.Output result = switch (volume.fileSystem()) {
+            case EXT4 -> exec.run(call, "e2fsck", "-p", disk);
+            case XFS -> {
+                replayXfs(new CheckedFileSystem(group, volume), disk, call);
+                yield exec.run(call, "xfs_repair", "-n", disk);
+            }
+            case BTRFS -> exec.run(call, "btrfs", "check", "--readonly", disk);
+            case ZFS -> throw new IllegalArgumentException("ZFS has no offline check");
+        };
+        return Optional.of(report(result)).filter(report -> isDamaged(volume, result));
+    }
+
+    private static boolean isDamaged(Volume volume, Exec.Output result) {
+        return result.exit() >= (volume.fileSystem() == Volume.FileSystem.EXT4 ? E2FSCK_UNCORRECTED : 1);
+    }
+
+    private static String report(Exec.Output result) {
+        String report = (result.out() + result.err()).strip().replaceAll("\\s+", " ");
+        return report.substring(Math.max(0, report.length() - REPORTED_CHARACTERS));
+    }
+
     /** Only a mount replays the log. A log that cannot be replayed has to be discarded. */
     private Exec.Output repairXfs(CheckedFileSystem resource, String disk, Call call) throws HostException {
+        return replayXfs(resource, disk, call)
+                ? exec.run(call, "xfs_repair", disk)
+                : exec.run(call, "xfs_repair", "-L", disk);
+    }
+
+    private boolean replayXfs(CheckedFileSystem resource, String disk, Call call) throws HostException {
         CreatedDirectories.make(point(resource));
         boolean replayed = exec.run(
                         call,
@@ -98,7 +127,7 @@ public final class FileSystemCheck implements Adapter<CheckedFileSystem> {
                         point(resource).toString())
                 .ok();
         revert(resource, Facts.NOTHING, call);
-        return replayed ? exec.run(call, "xfs_repair", disk) : exec.run(call, "xfs_repair", "-L", disk);
+        return replayed;
     }
 
     @Override

@@ -15,8 +15,10 @@ import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.DiskContent;
+import sfo.ops.volume.DiskProbe;
 import sfo.ops.volume.fs.FileSystems;
 import sfo.protocol.json.Json;
+import sfo.protocol.model.Fault;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 
@@ -94,6 +96,7 @@ final class BackingGuard {
     /** Throws unless the backing is the volume's own. A volume that has no identity yet gains one. */
     void verify(Call call) throws HostException {
         Sync sync = side.needRecord().sync();
+        needRecovered();
         needPresent();
         boolean open = side.coreDaemon.running();
         if (!Files.exists(file)) {
@@ -139,6 +142,22 @@ final class BackingGuard {
             throw new HostException(path() + " is not the disk of volume " + side.name + ": it holds "
                     + found.describe() + ", which no agent created");
         }
+    }
+
+    /** The other tests would wait for a disk that still hangs. */
+    private void needRecovered() throws HostException {
+        Optional<DiskProbe> failed =
+                side.failedDisk().filter(disk -> disk.path().equals(backing.path()));
+        if (failed.isPresent()) {
+            Optional<Fault> fault = failed.get().inspect(side.needRecord().volume());
+            if (fault.isEmpty()) {
+                fault = failed.get().read(backing.volume());
+            }
+            if (fault.isPresent()) {
+                throw new HostException(fault.get().text());
+            }
+        }
+        side.failedDisk(Optional.empty());
     }
 
     private DiskContent content(Call call) throws HostException {

@@ -34,7 +34,7 @@ final class CoreDaemon {
     /** The two names that a replaceable connection below {@link #REMOTE} takes in turn. */
     private static final List<String> LINKS = List.of("link-0", "link-1");
 
-    private static final String BACKING = "backing";
+    static final String BACKING = "backing";
     private static final String IMAGE = "image";
     private static final String FILTER = "copy-before-write";
     /** Older agents' exports, which took writes without TLS, have another name: they are opened anew. */
@@ -65,27 +65,30 @@ final class CoreDaemon {
     }
 
     /** The command line of a daemon for this backing, which must exist and be unused. */
-    static List<String> arguments(Backing backing) throws HostException {
+    static List<String> arguments(Backing backing, boolean reserved) throws HostException {
         backing.needOpenable();
         return arguments(
                 backing.path(),
                 backing.isDevice(),
                 backing.isWrittenDirectly(),
-                backing.volume().bytes());
+                backing.volume().bytes(),
+                reserved);
     }
 
     /**
+     * @param reserved whether the backing file keeps all its blocks
      * @param direct whether it can be written past this host's cache. One that cannot needs memory for each write, and there may be
      *     none but what waits for it.
      */
-    static List<String> arguments(Path backing, boolean device, boolean direct, long bytes) {
+    static List<String> arguments(Path backing, boolean device, boolean direct, long bytes, boolean reserved) {
         Map<String, Object> file = new LinkedHashMap<>();
         file.put("driver", device ? "host_device" : "file");
         file.put("node-name", BACKING);
         file.put("filename", backing.toString());
-        file.put("discard", "unmap");
-        // Zeros free their space, on the primary and on the replica. Discards do not pass the mirror of QEMU 7.2.
-        file.put("detect-zeroes", "unmap");
+        file.put("discard", reserved ? "ignore" : "unmap");
+        // Otherwise zeros free their space, on the primary and on the replica. Discards do not pass the mirror of QEMU
+        // 7.2.
+        file.put("detect-zeroes", reserved ? "on" : "unmap");
         file.put("cache", Map.of("direct", direct));
         file.put("aio", direct ? "native" : "threads");
         return List.of("--blockdev", Json.text(file), "--blockdev", Json.text(volume(BACKING, bytes)));
@@ -298,7 +301,7 @@ final class CoreDaemon {
         }
     }
 
-    private void drop(String name, Call call) throws HostException {
+    void drop(String name, Call call) throws HostException {
         for (JsonNode node : nodes(call)) {
             if (node.path("node-name").asText().equals(name)) {
                 daemon.execute(call, "blockdev-del", Map.of("node-name", name));
@@ -400,12 +403,27 @@ final class CoreDaemon {
     /** From wherever {@link #holdInstant} came to. */
     void dropInstant(Call call) throws HostException {
         dropExported(INSTANT, call);
-        layOver(BACKING, call);
+        if (isOver(FILTER, call)) {
+            layOver(BACKING, call);
+        }
         drop(FILTER, call);
         drop(IMAGE, call);
     }
 
-    private void layOver(String node, Call call) throws HostException {
+    /** Whether the volume's writes pass through this copy-before-write filter. */
+    boolean isOver(String filter, Call call) throws HostException {
+        JsonNode graph = daemon.execute(call, "query-named-block-nodes", Map.of("flat", true));
+        boolean exists = false;
+        boolean used = false;
+        for (JsonNode node : graph) {
+            exists |= node.path("node-name").asText().equals(filter);
+            used |= node.path("node-name").asText().equals(NODE)
+                    && node.path("file").asText().contains(FILTER);
+        }
+        return exists && used;
+    }
+
+    void layOver(String node, Call call) throws HostException {
         Map<String, Object> volume = volume(node, bytes(call));
         daemon.execute(call, "blockdev-reopen", Map.of("options", List.of(volume)));
     }

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -180,6 +181,16 @@ final class FrontEnd {
         } catch (IOException e) {
             throw new HostException("cannot remove " + file() + ": " + e.getMessage(), e);
         }
+    }
+
+    /** Fails all pending and future requests, although the volume may still be mounted. */
+    void abort(Call call) throws HostException {
+        Optional<Path> device = devices.of(socket());
+        if (device.isPresent()) {
+            NbdDevices.fail(device.get());
+        }
+        daemon.kill(call);
+        Mounts.clearDead(exec, file(), call);
     }
 
     /** Nothing is left of what the kernel knows of the disk: another primary may have written there since. */

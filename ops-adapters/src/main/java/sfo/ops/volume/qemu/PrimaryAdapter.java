@@ -2,6 +2,7 @@ package sfo.ops.volume.qemu;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -99,6 +100,26 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
 
     @Override
     public void apply(PrimaryVolume resource, Call call) throws HostException {
+        Duration limit = call.left();
+        promote(resource, resource.lossAccepted() && restoreOlder(resource, call) ? Call.of(call.tag(), limit) : call);
+    }
+
+    /** Returns whether it tried. That takes as long as the interrupted resync had been writing. */
+    private boolean restoreOlder(PrimaryVolume resource, Call call) throws HostException {
+        QemuVolume side = mirror.side(resource.group(), resource.volume().name());
+        boolean inconsistent = side.needRecord().sync() == Sync.INCONSISTENT;
+        mirror.with(side.group, side.name, locked -> {
+            MirrorRecord record = side.needRecord();
+            if (record.sync() == Sync.INCONSISTENT) {
+                Claims.refuseStale(record, resource.claim());
+                mirror.guard(side, resource.volume()).verify(call);
+                mirror.older(side, resource.volume()).restore(call);
+            }
+        });
+        return inconsistent;
+    }
+
+    private void promote(PrimaryVolume resource, Call call) throws HostException {
         mirror.with(resource.group(), resource.volume().name(), side -> {
             side.examine(call);
             awaitRelease(side);
@@ -164,6 +185,7 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
     }
 
     void serve(QemuVolume side, Volume volume, Call call) throws HostException {
+        side.evidence.reset();
         mirror.startCore(side, volume, call);
         if (!side.core.servesFront(call)) {
             side.core.stopExport(call); // one that an agent had begun, and was killed
@@ -219,7 +241,9 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
         }
         if (side.front.running() || !side.coreDaemon.running() || side.core.servesFront(call)) {
             end(side, call);
-            if (before.get("daemon").equals("yes") && !before.get("role").equals("primary")) {
+            boolean wasReplica =
+                    before.get("daemon").equals("yes") && !before.get("role").equals("primary");
+            if (wasReplica && side.failedDisk().isEmpty()) {
                 mirror.startCore(side, side.needRecord().volume(), call);
             }
         }

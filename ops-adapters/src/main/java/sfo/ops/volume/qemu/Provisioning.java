@@ -88,8 +88,15 @@ final class Provisioning {
         guard.forget();
         KeepMarker.of(mirror, side).clear();
         try {
+            mirror.older(side, volume).drop(call);
+            Reservation reservation = mirror.reservation(side, volume);
+            boolean created = Files.notExists(backing.path());
+            reservation.forget();
             backing.make();
             guard.record(call);
+            if (created) {
+                reservation.make(call);
+            }
         } catch (HostException e) {
             backing.remove();
             side.forget();

@@ -60,6 +60,10 @@ public record QemuGrowth(QemuMirror mirror) implements DeviceGrowth {
             long from = CoreDaemon.inWholeSectors(Math.max(current.bytes(), prepared));
             if (!backing.isDevice()) {
                 backing.make();
+                Reservation reservation = mirror.reservation(side, volume);
+                if (reservation.isHeld()) {
+                    reservation.make(call);
+                }
             } else if (from < volume.bytes()) {
                 mirror.exec()
                         .need(

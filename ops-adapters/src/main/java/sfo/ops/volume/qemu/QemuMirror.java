@@ -21,6 +21,7 @@ import sfo.ops.volume.Mirror;
 import sfo.ops.volume.MirroredAdapter;
 import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.StorageNetwork;
+import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.fs.FileSystems;
 import sfo.ops.volume.fs.Zfs;
 import sfo.ops.volume.qemu.daemon.FuseExport;
@@ -29,6 +30,7 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.OtherCopies;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Target;
@@ -42,6 +44,8 @@ import sfo.protocol.plan.Resource;
  */
 public final class QemuMirror implements Mirror, AutoCloseable {
     static final Duration TICK = Duration.ofSeconds(1);
+    /** A daemon that takes longer to answer is reported as failed. */
+    private static final Duration ANSWER = Duration.ofSeconds(10);
     /** A Unix socket's path has 108 bytes with its end. */
     private static final int LONGEST_SOCKET = 107;
 
@@ -76,6 +80,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         this.sides = new QemuVolumes(exec, data, run, network, tick);
         this.renewal = new KeyRenewal(this);
         sides.afterProbe(renewal::apply);
+        sides.afterProbe(this::watchOlderCopy);
     }
 
     /** Has a folder for each group, with a record of each volume. */
@@ -135,13 +140,14 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         try {
             String trouble = "";
             try {
-                side.examine(call);
+                side.examine(call.atMost(ANSWER));
             } catch (HostException e) {
                 trouble = String.valueOf(e.getMessage());
             }
             MirrorState state = withBacking(QemuStates.of(side, volume, trouble, call), side, volume, call);
             Sync recorded = side.record().map(MirrorRecord::sync).orElse(Sync.NEW);
-            return withKept(state, side, volume).withHold(side.vote.state(state.role(), recorded));
+            return withKept(withCopies(state, side, volume, trouble.isEmpty(), call), side, volume)
+                    .withHold(side.vote.state(state.role(), recorded));
         } finally {
             side.lock.unlock();
         }
@@ -159,23 +165,53 @@ public final class QemuMirror implements Mirror, AutoCloseable {
                 : side.needRecord().state(state.role(), Sync.FAILED, 0, fault.get());
     }
 
+    private MirrorState withCopies(MirrorState state, QemuVolume side, Volume volume, boolean answers, Call call)
+            throws HostException {
+        Optional<MirrorRecord> record = side.record();
+        if (record.isEmpty()) {
+            return state;
+        }
+        if (state.sync() != Sync.INCONSISTENT) {
+            return state.withCopies(
+                    new OtherCopies(QemuHealth.isPeerComplete(side, record.get(), state), false, List.of()));
+        }
+        OlderCopy older = older(side, volume);
+        boolean exists = answers && older.exists(call);
+        return record.get().base().isEmpty() && !exists
+                ? state
+                : state.explainedToo(older.describe(exists)).withCopies(new OtherCopies(false, exists, List.of()));
+    }
+
+    OlderCopy older(QemuVolume side, Volume volume) {
+        return new OlderCopy(exec, side, backing(side.group, volume), keptFolder(side.group, volume));
+    }
+
+    private void watchOlderCopy(QemuVolume side) throws HostException {
+        Optional<MirrorRecord> record = side.record().filter(now -> now.sync() == Sync.INCONSISTENT);
+        if (record.isPresent()) {
+            older(side, record.get().volume()).dropIfShortOfSpace(Call.within(ANSWER));
+        }
+    }
+
+    Reservation reservation(QemuVolume side, Volume volume) {
+        return new Reservation(
+                exec, backing(side.group, volume), records().resolve(side.group).resolve(side.name + ".reserved"));
+    }
+
+    public VolumeHealth health(String group, Volume volume) {
+        return new QemuHealth(this, side(group, volume.name()), volume);
+    }
+
     private MirrorState withKept(MirrorState state, QemuVolume side, Volume volume) {
         Optional<String> progress = Optional.ofNullable(side.kept()).flatMap(SplitBrainCopy::progress);
         if (progress.isPresent()) {
             return state.explained(progress.get());
         }
-        String found;
         try {
-            List<Path> kept = SplitBrainCopy.in(keptFolder(state.group(), volume), volume.name());
-            if (kept.isEmpty()) {
-                return state;
-            }
-            found = "split-brain copy saved in "
-                    + String.join(", ", kept.stream().map(Path::toString).toList());
+            return SplitBrainCopy.listed(state, keptFolder(state.group(), volume));
         } catch (HostException e) {
-            found = String.valueOf(e.getMessage());
+            return state.explainedToo(String.valueOf(e.getMessage()));
         }
-        return state.explainedToo(found);
     }
 
     @Override
@@ -239,7 +275,12 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         Optional<Reason> lacking = fuseLack(true)
                 .filter(lack -> volume.hasPool())
                 .map(lack -> ReasonCode.ADAPTER_LACKS.blocks(appliance + " lacks " + lack.what(), lack.mend()));
-        return Stream.concat(lacking.stream(), renewal.finding(side(group, volume.name()), appliance).stream())
+        QemuVolume side = side(group, volume.name());
+        return Stream.of(
+                        lacking,
+                        renewal.finding(side, appliance),
+                        reservation(side, volume).finding(appliance, call))
+                .flatMap(Optional::stream)
                 .toList();
     }
 
@@ -297,6 +338,8 @@ public final class QemuMirror implements Mirror, AutoCloseable {
             side.front.end(call);
             side.coreDaemon.end(call);
             instant().mend(side);
+            older(side, volume).drop(call);
+            reservation(side, volume).forget();
             if (ours) {
                 backing(group, volume).remove();
             }
@@ -326,13 +369,20 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     @Override
     public void targetBegins(String group, Volume volume, Claim claim, Target target, Call call) throws HostException {
         instant().begin(side(group, volume.name()), call);
-        with(group, volume.name(), side -> Secondary.begins(side, claim, target, call));
+        with(group, volume.name(), side -> {
+            Sync before = side.needRecord().sync();
+            Secondary.begins(side, claim, target, call);
+            // Diverged writes are already in a split-brain copy.
+            older(side, volume)
+                    .begin(!List.of(Sync.NEW, Sync.INCONSISTENT, Sync.SOLO).contains(before), call);
+        });
     }
 
     @Override
     public void targetSynced(String group, Volume volume, Claim claim, String link, Call call) throws HostException {
         with(group, volume.name(), side -> {
             Secondary.synced(side, claim, link, call);
+            older(side, volume).drop(call);
             guard(side, volume).record(call);
         });
     }
@@ -443,7 +493,10 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         if (side.coreDaemon.running() && side.core.bytes(call) < sized.bytes() && !side.core.servesFront(call)) {
             side.coreDaemon.end(call);
         }
-        side.coreDaemon.start(CoreDaemon.arguments(backing(side.group, sized)), call);
+        side.coreDaemon.start(
+                CoreDaemon.arguments(
+                        backing(side.group, sized), reservation(side, sized).isHeld()),
+                call);
     }
 
     String address() {

@@ -46,11 +46,7 @@ final class QemuStates {
             String down = !core
                     ? "the volume's core daemon is not running"
                     : "the volume's NBD device or FUSE export is not running";
-            return record.state(
-                    Role.PRIMARY,
-                    Sync.FAILED,
-                    0,
-                    (trouble.isEmpty() ? down : trouble) + "; run: sfo resume " + record.group());
+            return record.state(Role.PRIMARY, Sync.FAILED, 0, trouble.isEmpty() ? down : trouble);
         }
         if (side.vote.isLost()) {
             return record.in(Sync.BLOCKED, side.lastAlive(record))

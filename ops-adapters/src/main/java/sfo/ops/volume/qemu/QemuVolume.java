@@ -17,11 +17,16 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Native;
+import sfo.ops.volume.DiskProbe;
 import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.StorageNetwork;
 import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.qemu.daemon.DaemonKeys;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
+import sfo.ops.volume.qemu.link.LinkEvidence;
+import sfo.ops.volume.qemu.link.StallWatch;
+import sfo.ops.volume.qemu.link.VoteHold;
+import sfo.ops.volume.qemu.link.WriteHold;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.MirrorState.Role;
@@ -53,6 +58,7 @@ final class QemuVolume {
     final MirrorJobs jobs;
     final CleanShutdown cleanShutdown;
     final StallWatch stalls = new StallWatch();
+    final LinkEvidence evidence = new LinkEvidence();
     /** The bitmap of a primary whose mirror ended in order: empty for as long as both sides stay equal. */
     static final String ORDERLY = "since-orderly-end";
 
@@ -67,6 +73,8 @@ final class QemuVolume {
     /** Whether the core daemon had something to say that no look has answered yet. */
     private volatile boolean told = true;
 
+    private volatile boolean waitsForReplica;
+    private volatile Optional<DiskProbe> failedDisk = Optional.empty();
     private int looks;
     private volatile String detail = "";
     private String broke = "";
@@ -223,7 +231,41 @@ final class QemuVolume {
         } else if (now.role() == Role.PRIMARY && coreDaemon.running()) {
             boolean blocked = handleStall(now, call);
             examinePrimary(now, silence.isPresent() && !blocked, call);
+            waitsForReplica =
+                    needRecord().sync() != Sync.SOLO && (!hears(silence) || stalls.isWaiting() || vote.isLost());
+        } else if (now.role() == Role.PRIMARY) {
+            evidence.onStopped(System.nanoTime());
         }
+    }
+
+    /** For any thread. */
+    boolean waitsForReplica() {
+        return waitsForReplica;
+    }
+
+    /** Notes whether the link is established, without the lock and without asking the daemon. */
+    void noteLink() throws HostException {
+        OptionalLong pid = coreDaemon.pid();
+        try {
+            if (pid.isPresent()
+                    && Native.boundSilence(pid.getAsLong(), Timings.PRIMARY_TIMEOUT).stream()
+                            .anyMatch(socket -> socket.silence().isPresent())) {
+                evidence.onLinkSeen(System.nanoTime());
+            }
+        } catch (IOException e) {
+            if (coreDaemon.running()) {
+                throw new HostException("cannot inspect the link of volume " + name + ": " + e.getMessage(), e);
+            }
+        }
+    }
+
+    /** The disk of a volume that was cut off, until it has answered again. For any thread. */
+    Optional<DiskProbe> failedDisk() {
+        return failedDisk;
+    }
+
+    void failedDisk(Optional<DiskProbe> disk) {
+        failedDisk = disk;
     }
 
     /**
@@ -401,6 +443,7 @@ final class QemuVolume {
 
     void alive(Instant when) throws HostException {
         linked = true;
+        evidence.onLinkSeen(System.nanoTime());
         file.alive(when);
     }
 

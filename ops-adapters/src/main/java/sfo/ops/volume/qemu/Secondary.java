@@ -28,7 +28,7 @@ final class Secondary {
     /** In the name of an export: there is nothing on its disk yet. */
     private static final String NO_BASE = "-";
     /** In the place of a session: there is some of the volume, and nothing certain says which. */
-    private static final String SOME = "?";
+    static final String SOME = "?";
 
     /** Within which its daemon closes an export, or never will. */
     private static final Duration STOP = Duration.ofSeconds(1);
@@ -71,6 +71,7 @@ final class Secondary {
             next = offered(side, next).linked("", base, Optional.of(target));
         }
         side.save(next);
+        side.evidence.reset();
         stopExport(side, call);
         mirror.startCore(side, volume, call);
         boolean writeThrough = volume.mode() == Volume.Mode.SYNCHRONOUS;

@@ -13,6 +13,7 @@ import sfo.ops.volume.state.RecordStamps;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.OtherCopies;
 
 /**
  * One snapshot-replicated volume on this appliance: its record and its sender or receiver. Its timestamps give the time
@@ -86,6 +87,7 @@ final class SnapshotReplica {
         MirrorRecord record = file.need();
         String missing = "";
         String aside;
+        List<String> kept = List.of();
         long unsent = 0;
         try {
             SnapshotStore.Seen seen = volume.look(call);
@@ -94,7 +96,8 @@ final class SnapshotReplica {
             if (missing.isEmpty() && !isPrimary(record) && record.sync() != Sync.REPLICATING && volume.isTaken(call)) {
                 missing = volume.foreign().text() + ". " + volume.foreign().mend();
             }
-            aside = missing.isEmpty() ? beside(seen.kept()) : missing;
+            kept = seen.kept();
+            aside = missing.isEmpty() ? beside(kept) : missing;
             unsent = missing.isEmpty() && isPrimary(record) ? volume.unsent(call) : 0;
         } catch (HostException e) {
             aside = "cannot inspect the volume: " + e.getMessage(); // it counts as what it was last
@@ -119,7 +122,9 @@ final class SnapshotReplica {
                 && file.lastAlive(record).plus(patience).isBefore(RecordStamps.now());
         // a hand-over waits for one that is under way, before anything is taken down for it
         Sync sync = takesLong ? Sync.SYNCING : record.sync();
-        return upTo(record).state(record.role(), sync, unsent, join(detail, aside));
+        return upTo(record)
+                .state(record.role(), sync, unsent, join(detail, aside))
+                .withCopies(new OtherCopies(false, false, kept));
     }
 
     private static String beside(List<String> kept) {

@@ -39,7 +39,7 @@ class BackingTest {
         backing.make();
         StorageDaemon daemon = new StorageDaemon(new Exec(), folder, "core", event -> {});
         try {
-            daemon.start(CoreDaemon.arguments(backing), call);
+            daemon.start(CoreDaemon.arguments(backing, false), call);
             Path socket = folder.resolve("nbd");
             new CoreDaemon(daemon, new DaemonKeys(new Settings.Tls(folder, folder, folder), folder))
                     .exportUnix(socket, call);

@@ -129,7 +129,7 @@ class NbdDevicesTest {
         Path socket = folder.resolve("nbd");
         StorageDaemon daemon = new StorageDaemon(new Exec(), folder, "core", event -> {});
         try {
-            daemon.start(CoreDaemon.arguments(backing, false, true, 1 << 20), call);
+            daemon.start(CoreDaemon.arguments(backing, false, true, 1 << 20, false), call);
             new CoreDaemon(daemon, new DaemonKeys(new sfo.config.load.Settings.Tls(folder, folder, folder), folder))
                     .exportUnix(socket, call);
             try (KernelSocket client = KernelSocket.unix(socket)) {

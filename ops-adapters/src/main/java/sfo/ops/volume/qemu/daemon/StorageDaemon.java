@@ -24,6 +24,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Native;
+import sfo.ops.exec.ProcFs;
 
 /**
  * One qemu-storage-daemon process. It runs in its own session, never as a child of the agent. It is found again through
@@ -197,6 +198,23 @@ public final class StorageDaemon {
         } catch (IOException e) {
             LOG.info("{} may hang when memory runs out: {}", TOOL, e.getMessage());
         }
+    }
+
+    /** Whether its main loop responds in time. */
+    public boolean answers(Call call) {
+        try {
+            execute(call, "query-jobs", Map.of());
+            return true;
+        } catch (HostException e) {
+            LOG.debug("the {} daemon in {} does not respond: {}", name, folder, e.getMessage());
+            return false;
+        }
+    }
+
+    /** Whether one of its threads is in an uninterruptible wait, as for a disk. */
+    public boolean isBlockedInKernel() {
+        OptionalLong pid = pid();
+        return pid.isPresent() && ProcFs.hasBlockedThread(pid.getAsLong());
     }
 
     /** Whether it can tell what happens. */

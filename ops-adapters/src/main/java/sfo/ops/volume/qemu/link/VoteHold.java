@@ -1,4 +1,4 @@
-package sfo.ops.volume.qemu;
+package sfo.ops.volume.qemu.link;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,9 +13,9 @@ import sfo.protocol.model.MirrorState.Sync;
 
 /**
  * Keeps a primary from acknowledging writes without its replica until the agent releases them (ADR 0011). QEMU enforces
- * that: a held link waits for a reconnect without limit. Call with the {@link QemuVolume} locked.
+ * that: a held link waits for a reconnect without limit. Call with the volume locked.
  */
-final class VoteHold {
+public final class VoteHold {
     private static final Duration VOTE_TIMEOUT = Duration.ofSeconds(10);
 
     /** Exists while new links must hold writes. It survives a reboot. */
@@ -31,14 +31,14 @@ final class VoteHold {
     private volatile boolean cut;
 
     /** @param changed tells the agent to read the volume's state */
-    VoteHold(Path setting, Path promise, Condition released, Runnable changed) {
+    public VoteHold(Path setting, Path promise, Condition released, Runnable changed) {
         this.setting = setting;
         this.promise = promise;
         this.released = released;
         this.changed = changed;
     }
 
-    void set(boolean holds) throws HostException {
+    public void set(boolean holds) throws HostException {
         try {
             if (holds && !Files.exists(setting)) {
                 Durable.write(setting, new byte[0]);
@@ -51,12 +51,12 @@ final class VoteHold {
     }
 
     /** Also true if that cannot be determined. */
-    boolean isHeld() {
+    public boolean isHeld() {
         return !Files.notExists(promise);
     }
 
     /** Returns whether the new link holds writes. */
-    boolean onNewLink() throws HostException {
+    public boolean onNewLink() throws HostException {
         onLinkEnded();
         if (Files.notExists(setting)) {
             release();
@@ -71,20 +71,20 @@ final class VoteHold {
     }
 
     /** The agent has blocked the link, so it need not time out. May be called without the lock. */
-    void onCut() {
+    public void onCut() {
         cut = true;
     }
 
-    void onLinkEnded() {
+    public void onLinkEnded() {
         cut = false;
         onLink(false);
     }
 
-    boolean needsLook() {
+    public boolean needsLook() {
         return cut || lost;
     }
 
-    void onLink(boolean down) {
+    public void onLink(boolean down) {
         boolean before = lost;
         lost = down || cut;
         if (lost != before) {
@@ -93,11 +93,11 @@ final class VoteHold {
     }
 
     /** Whether writes are waiting, or would be, for a link that is down. */
-    boolean isLost() {
+    public boolean isLost() {
         return lost;
     }
 
-    void release() throws HostException {
+    public void release() throws HostException {
         try {
             Files.deleteIfExists(promise);
         } catch (IOException e) {
@@ -108,7 +108,7 @@ final class VoteHold {
     }
 
     /** Call before the primary continues without its replica on purpose. Unlocks the volume while it waits. */
-    void awaitRelease() throws HostException {
+    public void awaitRelease() throws HostException {
         if (!isHeld()) {
             return;
         }
@@ -133,7 +133,7 @@ final class VoteHold {
     }
 
     /** @param recorded the mirror record's state, which a failed daemon does not change */
-    Hold state(Role role, Sync recorded) {
+    public Hold state(Role role, Sync recorded) {
         boolean wanted = Files.exists(setting);
         boolean held = role == Role.PRIMARY && isHeld();
         if (held && (lost || waiters > 0)) {

@@ -1,4 +1,4 @@
-package sfo.ops.volume.qemu;
+package sfo.ops.volume.qemu.link;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

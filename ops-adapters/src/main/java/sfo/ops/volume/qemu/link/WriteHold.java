@@ -1,4 +1,4 @@
-package sfo.ops.volume.qemu;
+package sfo.ops.volume.qemu.link;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,19 +9,19 @@ import sfo.protocol.model.Timings;
 
 /**
  * Keeps the agent from cutting short the time for which QEMU lets writes wait for a lost replica. An automatic failover
- * has that long to stop this appliance without losing a write. Call with the {@link QemuVolume} locked.
+ * has that long to stop this appliance without losing a write. Call with the volume locked.
  */
-final class WriteHold {
+public final class WriteHold {
     private static final long NANOS = Timings.WRITE_HOLD.toNanos();
 
     private final Path marker;
     private OptionalLong lostAt = OptionalLong.empty();
 
-    WriteHold(Path marker) {
+    public WriteHold(Path marker) {
         this.marker = marker;
     }
 
-    void set(boolean hold) throws HostException {
+    public void set(boolean hold) throws HostException {
         try {
             if (hold) {
                 Files.createDirectories(marker.resolveSibling(""));
@@ -40,7 +40,7 @@ final class WriteHold {
      * @param lost whether a running mirror has no connection
      * @param now by the monotonic clock
      */
-    boolean lasts(boolean lost, long now) {
+    public boolean lasts(boolean lost, long now) {
         if (!lost) {
             lostAt = OptionalLong.empty();
         } else if (lostAt.isEmpty() && Files.exists(marker)) {

@@ -1,4 +1,4 @@
-package sfo.ops.volume.qemu;
+package sfo.ops.volume.qemu.link;
 
 import java.time.Duration;
 import java.util.OptionalLong;
@@ -9,7 +9,7 @@ import sfo.protocol.model.Timings;
  * answers keepalives, and QEMU reconnects endlessly over a path that drops only large packets. Times are monotonic
  * nanoseconds.
  */
-final class StallWatch {
+public final class StallWatch {
     private static final Duration REMEMBERED = Duration.ofMinutes(10);
     private static final Duration PAUSE = Duration.ofMinutes(1);
 
@@ -26,7 +26,7 @@ final class StallWatch {
      * @param socket identifies the connection; the handshake of a new one is not progress
      * @param waiting whether a request is outstanding
      */
-    boolean sample(String socket, long bytes, boolean waiting, long now) {
+    public boolean sample(String socket, long bytes, boolean waiting, long now) {
         boolean progress = socket.equals(connection) && bytes != transferred;
         connection = socket;
         transferred = bytes;
@@ -44,21 +44,21 @@ final class StallWatch {
         return stalled;
     }
 
-    void reset() {
+    public void reset() {
         waitingSince = OptionalLong.empty();
         stalled = false;
     }
 
-    boolean isWaiting() {
+    public boolean isWaiting() {
         return waitingSince.isPresent();
     }
 
-    boolean stalledRecently(long now) {
+    public boolean stalledRecently(long now) {
         return isWithin(lastStall, REMEMBERED, now);
     }
 
     /** Whether to postpone the next resync, because each failing attempt stalls clients again. */
-    boolean shouldPause(long now) {
+    public boolean shouldPause(long now) {
         return repeated && isWithin(lastStall, PAUSE, now);
     }
 

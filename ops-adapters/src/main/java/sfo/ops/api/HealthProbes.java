@@ -1,0 +1,39 @@
+package sfo.ops.api;
+
+import java.util.List;
+import java.util.Optional;
+import sfo.protocol.model.Fault;
+import sfo.protocol.model.GroupDefinition;
+
+/** Finds out whether clients can use a group on this host, and does the parts of a repair that are not plan steps. */
+public interface HealthProbes {
+    /** For a host whose resources cannot fail. */
+    HealthProbes NONE = (group, term, now, call) -> List.of();
+
+    /**
+     * Starts the probes that are due, and returns the faults that are known. A probe that hangs goes on in the
+     * background.
+     *
+     * @param term the saga that serves the group; empty on a standby, where only links and disks are inspected
+     * @param now whether to probe every volume at once and wait for the result
+     */
+    List<Fault> check(GroupDefinition group, Optional<String> term, boolean now, Call call) throws HostException;
+
+    /** Kills a hung daemon of the volume. Throws if the daemon must not be restarted, because its disk has failed. */
+    default void killHung(String group, String volume, Call call) throws HostException {}
+
+    /** Kills the processes that keep a volume whose file system has stopped from being unmounted. */
+    default void evictUsers(String group, String volume) throws HostException {}
+
+    /** Checks an unmounted volume and makes the repairs that are safe. Throws if it must not be mounted. */
+    default void checkFileSystem(String group, String volume, Call call) throws HostException {}
+
+    /** Discards the results from before a repair. */
+    default void onRepaired(String group) {}
+
+    /**
+     * Disconnects the volumes whose disk or daemon has failed, so that their users can be stopped. All their pending
+     * requests fail. Call only after the failover addresses are down.
+     */
+    default void cutOffFailed(String group, String term, Call call) throws HostException {}
+}

@@ -1,0 +1,67 @@
+package sfo.ops.exec;
+
+import java.time.Duration;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import sfo.ops.api.HostException;
+
+/** Work that may hang. It runs on a thread of its own, one run at a time, and callers see its last result. */
+public final class Probe<T> {
+    private static final ExecutorService THREADS = Executors.newCachedThreadPool(work -> {
+        Thread thread = new Thread(work, "probe");
+        thread.setDaemon(true);
+        return thread;
+    });
+
+    private CompletableFuture<Void> run = CompletableFuture.completedFuture(null);
+    private OptionalLong startedAt = OptionalLong.empty();
+    private volatile T result;
+
+    public Probe(T initial) {
+        this.result = initial;
+    }
+
+    /** Starts a run, unless one is in progress or began within the interval. */
+    public synchronized void start(Duration interval, Supplier<T> work) {
+        long now = System.nanoTime();
+        if (run.isDone() && (startedAt.isEmpty() || now - startedAt.getAsLong() >= interval.toNanos())) {
+            startedAt = OptionalLong.of(now);
+            run = CompletableFuture.runAsync(() -> result = work.get(), THREADS);
+        }
+    }
+
+    /** When the run in progress began, by the monotonic clock. */
+    public synchronized OptionalLong runningSince() {
+        return run.isDone() ? OptionalLong.empty() : startedAt;
+    }
+
+    /** Waits until the run in progress has ended or is this old. */
+    public void await(Duration age) throws HostException {
+        CompletableFuture<Void> current;
+        long left;
+        synchronized (this) {
+            current = run;
+            left = age.toNanos() - (System.nanoTime() - startedAt.orElse(0));
+        }
+        try {
+            current.get(Math.max(0, left), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException stillRunning) {
+            // The caller sees that in runningSince.
+        } catch (ExecutionException e) {
+            throw new HostException("a probe failed: " + e.getCause(), e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new HostException("interrupted while waiting for a probe", e);
+        }
+    }
+
+    public T result() {
+        return result;
+    }
+}

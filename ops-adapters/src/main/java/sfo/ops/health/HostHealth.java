@@ -1,0 +1,165 @@
+package sfo.ops.health;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
+import sfo.ops.api.Call;
+import sfo.ops.api.HealthProbes;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.network.LinkProbes;
+import sfo.ops.volume.VolumeHealth;
+import sfo.ops.volume.VolumeHealth.Symptom;
+import sfo.ops.volume.fs.FileSystemCheck;
+import sfo.protocol.model.Fault;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Volume;
+
+/** The health probes of all groups on a Linux host. */
+public final class HostHealth implements HealthProbes {
+    private static final Duration WRITE_INTERVAL = Duration.ofMillis(2_900);
+    /** A check waits this long for a probe that it has started. */
+    private static final Duration PROMPT = Duration.ofMillis(700);
+
+    /**
+     * What the probes need of the host.
+     *
+     * @param disks the device or file of a primary volume, by its group
+     * @param offline the shares and LUNs that a group's servers were started without
+     */
+    public record Parts(
+            Exec exec,
+            LinkProbes links,
+            FileSystemCheck checker,
+            BiFunction<String, Volume, VolumeHealth> backEnds,
+            BiFunction<String, Volume, Path> disks,
+            BiFunction<String, String, Path> mountPoints,
+            Offline offline) {}
+
+    public interface Offline {
+        Set<String> of(String group) throws HostException;
+    }
+
+    private record Watched(
+            GroupDefinition group, Optional<String> term, Map<String, VolumeWatch> volumes, ServerProbes servers) {}
+
+    private final Parts parts;
+    private final Map<String, Watched> groups = new ConcurrentHashMap<>();
+
+    public HostHealth(Parts parts) {
+        this.parts = parts;
+    }
+
+    @Override
+    public List<Fault> check(GroupDefinition group, Optional<String> term, boolean now, Call call)
+            throws HostException {
+        Watched watched = groups.compute(
+                group.name(),
+                (name, last) ->
+                        last != null && last.group.equals(group) && last.term.equals(term) ? last : watch(group, term));
+        List<Fault> found = term.isPresent() ? served(watched, now, call) : unused(watched, call);
+        found.addAll(parts.links.faults(group, term.isPresent(), call));
+        return List.copyOf(found);
+    }
+
+    private Watched watch(GroupDefinition group, Optional<String> term) {
+        Map<String, VolumeWatch> volumes = new LinkedHashMap<>();
+        for (Volume volume : group.volumes()) {
+            volumes.put(
+                    volume.name(),
+                    new VolumeWatch(
+                            parts.exec,
+                            volume,
+                            parts.mountPoints.apply(group.name(), volume.name()),
+                            parts.backEnds.apply(group.name(), volume)));
+        }
+        return new Watched(group, term, volumes, new ServerProbes(group));
+    }
+
+    private static List<Fault> unused(Watched watched, Call call) throws HostException {
+        List<Fault> found = new ArrayList<>();
+        for (VolumeWatch volume : watched.volumes.values()) {
+            volume.below.diagnose(Symptom.UNUSED, call).ifPresent(found::add);
+        }
+        return found;
+    }
+
+    private List<Fault> served(Watched watched, boolean now, Call call) throws HostException {
+        for (VolumeWatch volume : watched.volumes.values()) {
+            // Even an idle volume is probed if its disk looks wrong.
+            volume.probe()
+                    .start(
+                            WRITE_INTERVAL,
+                            now || volume.below.diagnose(Symptom.UNUSED, call).isPresent());
+        }
+        watched.servers.start();
+        List<Fault> found = new ArrayList<>();
+        boolean slow = false;
+        for (VolumeWatch volume : watched.volumes.values()) {
+            volume.probe().hangs(); // Samples the progress before the wait.
+            volume.probe().await(now ? WriteProbe.HANG.plus(PROMPT) : PROMPT);
+            volume.fault(call).ifPresent(found::add);
+            slow |= volume.probe().isSlow();
+        }
+        Set<String> offline = parts.offline.of(watched.group.name());
+        // A server that waits for its storage is not at fault.
+        if (!slow && found.stream().noneMatch(Fault::isOutage)) {
+            found.addAll(watched.servers.faults(now ? Duration.ZERO : PROMPT));
+        }
+        if (!offline.isEmpty()) {
+            found.add(Fault.Kind.OTHER.fails("offline", "some shares or LUNs are offline"));
+        }
+        return found;
+    }
+
+    @Override
+    public void killHung(String group, String volume, Call call) throws HostException {
+        watch(group, volume).below.killHung(call);
+    }
+
+    @Override
+    public void evictUsers(String group, String volume) throws HostException {
+        watch(group, volume).evictUsers();
+    }
+
+    @Override
+    public void checkFileSystem(String group, String name, Call call) throws HostException {
+        Volume volume = watched(group).group.volume(name).orElseThrow();
+        watch(group, name).check(parts.checker, group, parts.disks.apply(group, volume), call);
+    }
+
+    private Watched watched(String group) throws HostException {
+        return Optional.ofNullable(groups.get(group))
+                .orElseThrow(() -> new HostException("group " + group + " has not been probed"));
+    }
+
+    private VolumeWatch watch(String group, String volume) throws HostException {
+        return Optional.ofNullable(watched(group).volumes.get(volume))
+                .orElseThrow(() -> new HostException("group " + group + " has no volume " + volume));
+    }
+
+    @Override
+    public void onRepaired(String group) {
+        groups.computeIfPresent(group, (name, last) -> {
+            last.volumes.values().forEach(VolumeWatch::onRepaired);
+            return new Watched(last.group, last.term, last.volumes, new ServerProbes(last.group));
+        });
+    }
+
+    @Override
+    public void cutOffFailed(String group, String term, Call call) throws HostException {
+        Watched watched = groups.get(group);
+        if (watched != null && watched.term.equals(Optional.of(term))) {
+            for (VolumeWatch volume : watched.volumes.values()) {
+                volume.cutOffIfFailed(call);
+            }
+        }
+    }
+}

@@ -1,0 +1,38 @@
+package sfo.ops.health;
+
+import java.time.Duration;
+
+/**
+ * Decides whether a volume is in use, so that probes let an idle disk spin down. A probe's own write causes a little
+ * more I/O for up to two minutes, which must not count as use. Times are monotonic nanoseconds.
+ */
+final class IdleDisk {
+    static final Duration AWAKE = Duration.ofMinutes(10);
+    static final Duration SETTLE = Duration.ofMinutes(2);
+    /** In sectors. More than this between two probes is not their aftermath. */
+    static final long NOISE = 2048;
+
+    private long usedAt;
+    private long probedAt;
+    private long sectors;
+
+    IdleDisk(long now) {
+        usedAt = now;
+        probedAt = now;
+    }
+
+    /** @param counter changes with every transfer to or from the volume, by its number of sectors */
+    boolean isInUse(long counter, long now) {
+        long change = Math.abs(counter - sectors);
+        sectors = counter;
+        if (change > NOISE || (change > 0 && now - probedAt > SETTLE.toNanos())) {
+            usedAt = now;
+        }
+        return now - usedAt < AWAKE.toNanos();
+    }
+
+    void onProbed(long counter, long now) {
+        sectors = counter;
+        probedAt = now;
+    }
+}

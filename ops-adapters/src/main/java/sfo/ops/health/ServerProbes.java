@@ -1,0 +1,116 @@
+package sfo.ops.health;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.SocketTimeoutException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Probe;
+import sfo.ops.iscsi.IscsiProbe;
+import sfo.ops.network.Namespace;
+import sfo.ops.share.nfs.NfsProbe;
+import sfo.ops.share.smb.SmbProbe;
+import sfo.protocol.model.Cidr;
+import sfo.protocol.model.Fault;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.KernelServer;
+import sfo.protocol.model.Share;
+
+/** Sends each server of a group a request that does not touch its volumes. */
+final class ServerProbes {
+    private static final Duration INTERVAL = Duration.ofMillis(2_900);
+    private static final Duration TIMEOUT = Duration.ofSeconds(6);
+    /** A server that is being restarted on purpose is back by then. */
+    private static final Duration SECOND_TRY = Duration.ofMillis(300);
+
+    private interface Request {
+        void send(InetAddress server, int millis) throws IOException;
+    }
+
+    /** @param name the last part of the id of its plan step */
+    private record Server(String name, String title, Request request) {}
+
+    private final String group;
+    private final Map<Server, Probe<Optional<Fault>>> probes = new LinkedHashMap<>();
+
+    ServerProbes(GroupDefinition definition) {
+        group = definition.name();
+        if (has(definition, Share.Protocol.SMB)) {
+            add(new Server("smb", "SMB", SmbProbe::ping));
+        }
+        if (has(definition, Share.Protocol.NFS)) {
+            add(new Server("nfs", "NFS", NfsProbe::ping));
+        }
+        if (!definition.targets().isEmpty()) {
+            // The kernel's target listens only on the failover addresses.
+            Optional<InetAddress> portal = definition.interfaces().stream()
+                    .flatMap(slot -> slot.addresses().stream())
+                    .filter(address -> !address.isV6() && definition.byKernel().contains(KernelServer.ISCSI))
+                    .map(Cidr::address)
+                    .findFirst();
+            add(new Server("iscsi", "iSCSI", (loopback, millis) -> IscsiProbe.ping(portal.orElse(loopback), millis)));
+        }
+    }
+
+    private static boolean has(GroupDefinition definition, Share.Protocol protocol) {
+        return definition.shares().stream().anyMatch(share -> share.protocol() == protocol);
+    }
+
+    private void add(Server server) {
+        probes.put(server, new Probe<>(Optional.empty()));
+    }
+
+    void start() {
+        probes.forEach((server, probe) -> probe.start(probe.result().isPresent() ? Duration.ZERO : INTERVAL, () -> {
+            Optional<Fault> fault = ask(server);
+            if (fault.filter(found -> !found.hangs()).isEmpty()) {
+                return fault;
+            }
+            LockSupport.parkNanos(SECOND_TRY.toNanos());
+            return ask(server);
+        }));
+    }
+
+    List<Fault> faults(Duration wait) throws HostException {
+        List<Fault> found = new ArrayList<>();
+        for (Probe<Optional<Fault>> probe : probes.values()) {
+            probe.await(wait);
+            probe.result().ifPresent(found::add);
+        }
+        return found;
+    }
+
+    private Optional<Fault> ask(Server server) {
+        String subject = "the " + server.title + " server";
+        try {
+            return Namespace.of(group)
+                    .call(
+                            () -> {
+                                try {
+                                    server.request.send(InetAddress.getLoopbackAddress(), (int) TIMEOUT.toMillis());
+                                    return Optional.empty();
+                                } catch (SocketTimeoutException e) {
+                                    return Optional.of(
+                                            Fault.Kind.SERVER.hangs(server.name, subject + " does not respond"));
+                                } catch (IOException e) {
+                                    return Optional.of(Fault.Kind.SERVER.fails(
+                                            server.name,
+                                            subject + " fails requests: "
+                                                    + Objects.requireNonNullElse(
+                                                            e.getMessage(), "it closed the connection")));
+                                }
+                            },
+                            Call.within(TIMEOUT.multipliedBy(4)));
+        } catch (HostException e) {
+            return Optional.of(Fault.Kind.UNKNOWN.fails(server.name, subject + " cannot be probed: " + e.getMessage()));
+        }
+    }
+}

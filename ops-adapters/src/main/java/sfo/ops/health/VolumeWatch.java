@@ -1,0 +1,150 @@
+package sfo.ops.health;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.DiskProbe;
+import sfo.ops.volume.VolumeHealth;
+import sfo.ops.volume.VolumeHealth.Symptom;
+import sfo.ops.volume.fs.BusyMounts;
+import sfo.ops.volume.fs.FileSystemCheck;
+import sfo.ops.volume.fs.Mounts;
+import sfo.protocol.model.Fault;
+import sfo.protocol.model.Volume;
+
+/** Finds the fault of one served volume, from its write probe and from what lies below it. */
+final class VolumeWatch {
+    private static final Logger LOG = LoggerFactory.getLogger(VolumeWatch.class);
+
+    final VolumeHealth below;
+
+    private final Exec exec;
+    private final Volume volume;
+    private final Path point;
+    private volatile WriteProbe probe;
+    /** The result of the last check of the unmounted volume, if that failed. */
+    private volatile Optional<Fault> checked = Optional.empty();
+
+    private boolean cutOff;
+
+    VolumeWatch(Exec exec, Volume volume, Path point, VolumeHealth below) {
+        this.exec = exec;
+        this.volume = volume;
+        this.point = point;
+        this.below = below;
+        this.probe = new WriteProbe(exec, point);
+    }
+
+    WriteProbe probe() {
+        return probe;
+    }
+
+    void onRepaired() {
+        probe = new WriteProbe(exec, point);
+    }
+
+    Optional<Fault> fault(Call call) throws HostException {
+        WriteProbe write = probe;
+        String error = write.error();
+        boolean hangs = write.hangs();
+        boolean hangsBelow = hangs && write.waitsForDevice();
+        Optional<Fault> cause =
+                below.diagnose(hangsBelow ? Symptom.HANGS : error.isEmpty() ? Symptom.NONE : Symptom.FAILS, call);
+        String name = volume.name();
+        if (cause.isPresent()) {
+            return cause;
+        }
+        if (!error.isEmpty()) {
+            return checked.or(
+                    () -> Optional.of(Fault.Kind.VOLUME.fails(name, "volume " + name + " fails writes: " + error)));
+        }
+        // A back end that knows its disk has just found that to be slow, not hung.
+        if (hangs && !below.waitsForReplica() && !(hangsBelow && below.disk().isPresent())) {
+            return Optional.of(Fault.Kind.VOLUME.hangs(name, "writes to volume " + name + " hang"));
+        }
+        return recordedErrors(write);
+    }
+
+    /** XFS and btrfs stop at an error in their metadata. Only ext4 may record it and run on. */
+    private Optional<Fault> recordedErrors(WriteProbe write) throws HostException {
+        Optional<Path> counter = write.deviceName().map(device -> Path.of("/sys/fs/ext4", device, "errors_count"));
+        try {
+            return counter.isEmpty() || Files.readString(counter.get()).strip().equals("0")
+                    ? Optional.empty()
+                    : Optional.of(Fault.Kind.ERRORS.fails(
+                            volume.name(), "the file system of volume " + volume.name() + " has recorded errors"));
+        } catch (NoSuchFileException notExt4) {
+            return Optional.empty();
+        } catch (IOException e) {
+            throw new HostException("cannot read " + counter.orElseThrow() + ": " + e, e);
+        }
+    }
+
+    /** @param disk the unmounted device or file that is the volume */
+    void check(FileSystemCheck checker, String group, Path disk, Call call) throws HostException {
+        checked = Optional.empty();
+        if (volume.hasPool() || volume.bySnapshots()) {
+            return;
+        }
+        if (!Mounts.of(disk).isEmpty()) {
+            throw new HostException("volume " + volume.name() + " cannot be checked while it is mounted");
+        }
+        // Rewriting a block shows whether the disk takes writes, before a checker mistakes that for damage.
+        Exec.Output rewrite = exec.run(
+                call,
+                "dd",
+                "if=" + disk,
+                "of=" + disk,
+                "bs=4096",
+                "count=1",
+                "conv=notrunc,nocreat,fsync",
+                "status=none");
+        Optional<String> report =
+                rewrite.ok() ? checker.safeCheck(group, volume, call) : Optional.of(DiskProbe.cause(rewrite));
+        if (report.isPresent()) {
+            Fault fault = !rewrite.ok() || report.get().contains("Input/output error")
+                    ? new DiskProbe(exec, below.disk().orElse(disk))
+                            .fault(volume, (rewrite.ok() ? "fails reads: " : "fails writes: ") + report.get(), false)
+                    : Fault.Kind.DAMAGE.fails(
+                            volume.name(),
+                            "the file system of volume " + volume.name() + " is damaged: " + report.get());
+            checked = Optional.of(fault);
+            throw new HostException(fault.text());
+        }
+    }
+
+    void evictUsers() throws HostException {
+        Set<String> killed = BusyMounts.kill(point);
+        if (!killed.isEmpty()) {
+            LOG.warn("Killed the processes that were using the failed volume {}: {}", volume.name(), killed);
+        }
+    }
+
+    /** Frees a failed volume for its unmount. A lazy unmount does that without killing local processes. */
+    synchronized void cutOffIfFailed(Call call) throws HostException {
+        Optional<Fault> fault = cutOff ? Optional.empty() : fault(call).filter(Fault::isOfStorage);
+        if (fault.isEmpty()) {
+            return;
+        }
+        if (fault.get().kind() != Fault.Kind.VOLUME && below.cutOff(call)) {
+            LOG.warn(
+                    "Disconnected volume {} from its users: {}",
+                    volume.name(),
+                    fault.get().text());
+            if (!volume.hasPool()) {
+                Mounts.clearDead(exec, point, call);
+            }
+        } else {
+            evictUsers();
+        }
+        cutOff = true;
+    }
+}

@@ -1,0 +1,104 @@
+package sfo.ops.network;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.api.LifeProbe;
+import sfo.protocol.model.FailoverInterface;
+import sfo.protocol.model.Fault;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Nic;
+
+/** Finds the failover interfaces whose NIC does not connect this appliance to its clients. */
+public final class LinkProbes {
+    /** A NIC that has received nothing for this long is tested with the gateway. */
+    private static final Duration SILENCE = Duration.ofSeconds(3);
+    /** After the gateway has answered on an otherwise silent network. */
+    private static final Duration RETEST = Duration.ofSeconds(5);
+
+    private record Traffic(long packets, long testAt, boolean dead) {}
+
+    private final Ip ip;
+    private final LinkWatch links;
+    private final LifeProbe probe;
+    private final String appliance;
+    private final Map<String, Traffic> traffic = new ConcurrentHashMap<>();
+
+    LinkProbes(Ip ip, LinkWatch links, LifeProbe probe, String appliance) {
+        this.ip = ip;
+        this.links = links;
+        this.probe = probe;
+        this.appliance = appliance;
+    }
+
+    /** @param served whether the group is served here. Otherwise a spare NIC is down, and says nothing. */
+    public List<Fault> faults(GroupDefinition group, boolean served, Call call) throws HostException {
+        List<Fault> found = new ArrayList<>();
+        for (FailoverInterface slot : group.interfaces()) {
+            Nic nic = slot.nics().get(appliance);
+            if (nic != null && (served || nic.use() == Nic.Use.SHARED)) {
+                problem(group.name(), slot, nic, call)
+                        .ifPresent(problem -> found.add(Fault.Kind.LINK.fails(
+                                slot.slot(),
+                                "clients cannot reach " + slot.slot() + ": NIC " + nic.device() + " of " + appliance
+                                        + " " + problem)));
+            }
+        }
+        return found;
+    }
+
+    private Optional<String> problem(String group, FailoverInterface slot, Nic nic, Call call) throws HostException {
+        boolean carrier = nic.use() == Nic.Use.SPARE
+                ? ip.link(Namespace.of(group), slot.slot(), call)
+                        .filter(Ip.Link::carrier)
+                        .isPresent()
+                : links.links(call).stream().anyMatch(link -> link.name().equals(nic.device()) && link.carrier());
+        if (!carrier) {
+            return Optional.of("is missing or has no carrier");
+        }
+        return nic.use() == Nic.Use.SHARED
+                        && !slot.gateways().isEmpty()
+                        && isDead(group + "/" + slot.slot(), slot, nic.device(), call)
+                ? Optional.of("receives nothing, and the gateway does not answer")
+                : Optional.empty();
+    }
+
+    private boolean isDead(String key, FailoverInterface slot, String device, Call call) throws HostException {
+        long now = System.nanoTime();
+        long packets = received(device);
+        Traffic last = traffic.get(key);
+        if (last == null || packets < 0 || last.packets != packets) {
+            last = new Traffic(packets, now + SILENCE.toNanos(), false);
+        } else if (now - last.testAt >= 0) {
+            boolean answered = probe.probe(slot.gateways(), Optional.of(device), call).stream()
+                    .anyMatch(LifeProbe.Finding::answered);
+            long after = received(device);
+            last = new Traffic(after, now + RETEST.toNanos(), !answered && after == packets);
+        }
+        traffic.put(key, last);
+        return last.dead;
+    }
+
+    /** Negative if the NIC is not listed. */
+    private static long received(String device) throws HostException {
+        try {
+            return Files.readAllLines(Path.of("/proc/self/net/dev"), StandardCharsets.ISO_8859_1).stream()
+                    .map(line -> line.strip().split("[: ]+", -1))
+                    .filter(fields -> fields[0].equals(device))
+                    .mapToLong(fields -> Long.parseLong(fields[2]))
+                    .findFirst()
+                    .orElse(-1);
+        } catch (IOException e) {
+            throw new HostException("cannot read the counters of NIC " + device + ": " + e, e);
+        }
+    }
+}

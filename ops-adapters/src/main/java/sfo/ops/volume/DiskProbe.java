@@ -1,0 +1,112 @@
+package sfo.ops.volume;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.exec.Probe;
+import sfo.protocol.model.Fault;
+import sfo.protocol.model.Volume;
+
+/** Tests the device or file below one volume. It reads in a child process, because a hung disk would block the agent. */
+public final class DiskProbe {
+    private static final Duration READ_WAIT = Duration.ofSeconds(2);
+    /** A read that hangs cannot be killed, so there is no point in starting another one soon. */
+    private static final Duration READ_LIMIT = Duration.ofMinutes(10);
+
+    private final Exec exec;
+    private final Path path;
+    private final Probe<String> read = new Probe<>("");
+    private long completed = -1;
+
+    public DiskProbe(Exec exec, Path path) {
+        this.exec = exec;
+        this.path = path;
+    }
+
+    public Path path() {
+        return path;
+    }
+
+    /** The fault of this disk; {@code problem} completes "disk X of volume Y". */
+    public Fault fault(Volume volume, String problem, boolean hangs) {
+        return new Fault(
+                Fault.Kind.DISK, volume.name(), hangs, "disk " + path + " of volume " + volume.name() + " " + problem);
+    }
+
+    /** What is wrong with the disk, as far as that shows without waking it. */
+    public Optional<Fault> inspect(Volume volume) {
+        try {
+            if (!Files.exists(path)) {
+                return Optional.of(fault(volume, "is missing", false));
+            }
+            Optional<Path> device = BlockStat.directory(path);
+            boolean file = Files.isRegularFile(path);
+            if (!Files.isWritable(path)
+                    || (device.isPresent() && number(device.get().resolve("ro")) != 0)) {
+                return Optional.of(fault(volume, "is read-only", false));
+            }
+            long bytes = file
+                    ? Files.size(path)
+                    : device.isPresent() ? 512 * number(device.get().resolve("size")) : 0;
+            return bytes < volume.bytes()
+                    ? Optional.of(
+                            fault(volume, "fails writes: it has " + bytes + " of " + volume.bytes() + " bytes", false))
+                    : Optional.empty();
+        } catch (IOException e) {
+            return Optional.of(fault(volume, "cannot be inspected: " + e, false));
+        }
+    }
+
+    public boolean isShortFile(Volume volume) {
+        return Files.isRegularFile(path) && path.toFile().length() < volume.bytes();
+    }
+
+    private static long number(Path file) throws IOException {
+        return Long.parseLong(Files.readString(file).strip());
+    }
+
+    /** Reads the first block, past the cache. */
+    public Optional<Fault> read(Volume volume) throws HostException {
+        read.start(Duration.ZERO, this::readError);
+        read.await(READ_WAIT);
+        if (read.runningSince().isPresent()) {
+            return Optional.of(fault(volume, "does not complete reads", true));
+        }
+        return Optional.of(read.result())
+                .filter(error -> !error.isEmpty())
+                .map(error -> fault(volume, "fails reads: " + error, false));
+    }
+
+    private String readError() {
+        try {
+            Call call = Call.within(READ_LIMIT);
+            Exec.Output output = exec.run(
+                    call, "dd", "if=" + path, "of=/dev/null", "bs=4096", "count=1", "iflag=direct", "status=none");
+            boolean withoutDirectIo = output.err().contains("Invalid argument");
+            return output.ok() || withoutDirectIo ? "" : cause(output);
+        } catch (HostException e) {
+            return String.valueOf(e.getMessage());
+        }
+    }
+
+    /** The system's error text at the end of a command's complaint. */
+    public static String cause(Exec.Output failed) {
+        String line = failed.err().lines().findFirst().orElse("exit status " + failed.exit());
+        return line.substring(line.lastIndexOf(": ") + 1).strip();
+    }
+
+    /** Whether the device has completed a request since the last call. The first call assumes that it has. */
+    public synchronized boolean hasProgressed() {
+        long before = completed;
+        completed = BlockStat.directory(path)
+                .flatMap(BlockStat::read)
+                .map(BlockStat::completed)
+                .orElse(0L);
+        return completed != before;
+    }
+}

@@ -1,0 +1,178 @@
+package sfo.ops.volume.qemu;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Durable;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.Backing;
+import sfo.ops.volume.SplitBrainCopy;
+import sfo.ops.volume.fs.CreatedDirectories;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.protocol.model.MirrorState.Sync;
+
+/**
+ * Lets a replica return to its last consistent state while a resync overwrites it. The daemon saves each block in a
+ * qcow2 file before its first change. That file is complete only after the daemon has closed it, so the copy ends with
+ * the daemon. Call with the {@link QemuVolume} locked.
+ */
+record OlderCopy(Exec exec, QemuVolume side, Backing backing, Path folder) {
+    private static final Logger LOG = LoggerFactory.getLogger(OlderCopy.class);
+    private static final String FILTER = "older-filter";
+    private static final String IMAGE = "older-image";
+    private static final Duration RESTORE_LIMIT = Duration.ofHours(12);
+
+    private Path saving() {
+        return folder.resolve(side.group + "." + side.name + ".older");
+    }
+
+    /** The closed file, from the start of a restore to its end. */
+    private Path restoring() {
+        return folder.resolve(side.group + "." + side.name + ".older-restoring");
+    }
+
+    boolean exists(Call call) throws HostException {
+        return Files.exists(restoring()) || isSaving(call);
+    }
+
+    private boolean isSaving(Call call) throws HostException {
+        return Files.exists(saving()) && side.coreDaemon.running() && side.core.isOver(FILTER, call);
+    }
+
+    /** What status says of an inconsistent replica. */
+    String describe(boolean exists) {
+        return exists
+                ? "its state from before the resync is kept"
+                : "no older state is kept" + (isShortOfSpace(2) ? ": there is too little space in " + folder : "");
+    }
+
+    /**
+     * Call before the first write of a resync. A failure does not stop the resync, which restores redundancy.
+     *
+     * @param consistent whether the replica is usable now; otherwise an interrupted resync continues
+     */
+    void begin(boolean consistent, Call call) throws HostException {
+        if (!consistent && !Files.exists(restoring()) && isSaving(call)) {
+            return;
+        }
+        drop(call);
+        if (consistent && !isShortOfSpace(2)) {
+            try {
+                save(call);
+            } catch (HostException | IOException e) {
+                LOG.warn("The resync of {}/{} keeps no older state: {}", side.group, side.name, e.getMessage());
+                drop(call);
+            }
+        }
+    }
+
+    private void save(Call call) throws HostException, IOException {
+        side.core.dropInstant(call); // A drill's copy ends with the link that it was taken from.
+        Files.createDirectories(folder);
+        Files.createFile(saving(), PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        exec.need(call, "qemu-img", "create", "-q", "-f", "qcow2", saving().toString(), Long.toString(backing.bytes()));
+        Map<String, Object> file = Map.of("driver", "file", "filename", saving().toString());
+        side.coreDaemon.execute(call, "blockdev-add", Map.of("driver", "qcow2", "node-name", IMAGE, "file", file));
+        side.coreDaemon.execute(
+                call,
+                "blockdev-add",
+                Map.of(
+                        "driver",
+                        "copy-before-write",
+                        "node-name",
+                        FILTER,
+                        "file",
+                        CoreDaemon.BACKING,
+                        "target",
+                        IMAGE,
+                        "discard",
+                        "unmap"));
+        side.core.layOver(FILTER, call);
+    }
+
+    /** Gives the copy up before it takes the space that the journal and the replicas need. */
+    void dropIfShortOfSpace(Call call) throws HostException {
+        if (Files.exists(saving()) && isShortOfSpace(1)) {
+            LOG.warn("Giving up the older state of {}/{}: {} is nearly full", side.group, side.name, folder);
+            drop(call);
+        }
+    }
+
+    private boolean isShortOfSpace(int margins) {
+        File store = CreatedDirectories.nearest(folder).toFile();
+        return store.getUsableSpace() < margins * Math.max(SplitBrainCopy.ROOM_LEFT, store.getTotalSpace() / 50);
+    }
+
+    void drop(Call call) throws HostException {
+        if (Files.exists(saving())) {
+            close(call);
+        }
+        try {
+            Files.deleteIfExists(saving());
+            if (Files.exists(restoring())) {
+                Durable.delete(restoring());
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot remove the older state of volume " + side.name + ": " + e, e);
+        }
+    }
+
+    private void close(Call call) throws HostException {
+        if (side.coreDaemon.running()) {
+            if (side.core.isOver(FILTER, call)) {
+                side.core.layOver(CoreDaemon.BACKING, call);
+            }
+            side.core.drop(FILTER, call);
+            side.core.drop(IMAGE, call);
+        }
+    }
+
+    /** Writes the saved blocks back. After a crash, calling this again finishes the work. */
+    void restore(Call call) throws HostException {
+        Secondary.stopExport(side, call);
+        if (!exists(call)) {
+            return;
+        }
+        // A primary that returns must compare the disks, because this undoes what it has sent.
+        side.save(side.needRecord().linked("", Secondary.SOME, Optional.empty()));
+        try {
+            if (!Files.exists(restoring())) {
+                close(call);
+                Durable.sync(saving());
+                Files.move(saving(), restoring(), StandardCopyOption.ATOMIC_MOVE);
+                Durable.sync(folder);
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot close the older state of volume " + side.name + ": " + e, e);
+        }
+        side.coreDaemon.end(call);
+        Call patient = Call.of(call.tag(), RESTORE_LIMIT);
+        String image = restoring().toString();
+        exec.need(
+                patient,
+                "qemu-img",
+                "rebase",
+                "-u",
+                "-f",
+                "qcow2",
+                "-F",
+                "raw",
+                "-b",
+                backing.path().toAbsolutePath().toString(),
+                image);
+        exec.need(patient, "qemu-img", "commit", "-q", "-d", "-f", "qcow2", image);
+        MirrorRecord record = side.needRecord();
+        side.save(record.was(record.role(), Sync.OUTDATED, record.since(), record.boot()));
+        drop(patient);
+    }
+}

@@ -1,0 +1,158 @@
+package sfo.ops.volume.qemu;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.volume.DiskProbe;
+import sfo.ops.volume.VolumeHealth;
+import sfo.ops.volume.VolumeHealth.Symptom;
+import sfo.ops.volume.qemu.daemon.StorageDaemon;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.protocol.model.Fault;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Volume;
+
+/** Diagnoses one volume of the built-in mirror. It does not wait for the volume's lock, whose holder may be stuck. */
+final class QemuHealth implements VolumeHealth {
+    private static final Logger LOG = LoggerFactory.getLogger(QemuHealth.class);
+    private static final Duration ANSWER = Duration.ofSeconds(2);
+
+    private final QemuMirror mirror;
+    private final QemuVolume side;
+    private final Volume volume;
+    private final DiskProbe disk;
+
+    QemuHealth(QemuMirror mirror, QemuVolume side, Volume volume) {
+        this.mirror = mirror;
+        this.side = side;
+        this.volume = volume;
+        this.disk =
+                new DiskProbe(mirror.exec(), mirror.backing(side.group, volume).path());
+    }
+
+    @Override
+    public Optional<Path> disk() {
+        return Optional.of(disk.path());
+    }
+
+    @Override
+    public Optional<Fault> diagnose(Symptom symptom, Call call) throws HostException {
+        Optional<MirrorRecord> record = side.record();
+        if (record.isEmpty() || (symptom != Symptom.UNUSED && record.get().role() != Role.PRIMARY)) {
+            return Optional.empty();
+        }
+        Volume sized = record.get().volume();
+        // The holder of the lock may be restarting a daemon on purpose.
+        boolean down = symptom != Symptom.UNUSED
+                && !(side.coreDaemon.running() && side.front.running())
+                && !side.lock.isLocked();
+        // The path may no longer lead to the disk that is in use. A file that was cut short still takes writes.
+        boolean works = symptom == Symptom.NONE && !down;
+        Optional<Fault> fault = disk.inspect(sized).filter(any -> !works || disk.isShortFile(sized));
+        if (fault.isEmpty() && mirror.reservation(side, sized).isExhausted(call)) {
+            fault = Optional.of(disk.fault(volume, "fails writes: its file system is full", false));
+        }
+        if (fault.isPresent() || symptom == Symptom.UNUSED) {
+            return fault;
+        }
+        if (down || symptom == Symptom.FAILS) {
+            fault = disk.read(volume);
+        }
+        if (fault.isEmpty() && down) {
+            return Optional.of(Fault.Kind.DAEMON.fails(volume.name(), daemonText("is not running")));
+        }
+        return fault.isEmpty() && symptom == Symptom.HANGS ? hang() : fault;
+    }
+
+    private Optional<Fault> hang() {
+        Optional<StorageDaemon> silent = silentDaemon();
+        if (silent.isPresent() && !side.coreDaemon.isBlockedInKernel()) {
+            return Optional.of(Fault.Kind.DAEMON.hangs(volume.name(), daemonText("does not respond")));
+        }
+        return disk.hasProgressed() || (silent.isEmpty() && waitsForReplica())
+                ? Optional.empty()
+                : Optional.of(disk.fault(volume, "does not complete writes", true));
+    }
+
+    private String daemonText(String problem) {
+        return "the storage daemon of volume " + volume.name() + " " + problem;
+    }
+
+    private Optional<StorageDaemon> silentDaemon() {
+        return Stream.of(side.coreDaemon, side.front.daemon)
+                .filter(daemon -> daemon.running() && !daemon.answers(Call.within(ANSWER)))
+                .findFirst();
+    }
+
+    @Override
+    public boolean waitsForReplica() {
+        return side.waitsForReplica();
+    }
+
+    @Override
+    public void killHung(Call call) throws HostException {
+        Optional<StorageDaemon> silent = silentDaemon();
+        if (silent.isPresent()) {
+            side.noteLink();
+            silent.get().kill(call);
+        }
+        // A restart gives up the replica, which may be the only copy that is left.
+        Optional<Fault> fault = disk.inspect(side.needRecord().volume());
+        if (fault.isEmpty()) {
+            fault = disk.read(volume);
+        }
+        if (fault.isPresent()) {
+            throw new HostException(fault.get().text());
+        }
+    }
+
+    /** The front end goes first. No write is acknowledged after that, so the state of the mirror is final. */
+    @Override
+    public boolean cutOff(Call call) throws HostException {
+        side.front.abort(call);
+        side.noteLink();
+        side.evidence.onStopped(System.nanoTime());
+        recordLastState();
+        side.failedDisk(Optional.of(disk));
+        side.coreDaemon.kill(call);
+        return true;
+    }
+
+    private void recordLastState() throws HostException {
+        try {
+            if (side.lock.tryLock(200, TimeUnit.MILLISECONDS)) {
+                try {
+                    side.examine(Call.within(ANSWER));
+                } catch (HostException e) {
+                    LOG.info("{}/{} is cut off without a last answer: {}", side.group, side.name, e.getMessage());
+                } finally {
+                    side.lock.unlock();
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new HostException("the agent is stopping", e);
+        }
+    }
+
+    /** See {@link OtherCopies#peerComplete}. A running or cleanly stopped mirror says so by its state. */
+    static boolean isPeerComplete(QemuVolume side, MirrorRecord record, MirrorState state) {
+        if (record.role() == Role.IDLE && record.sync() == Sync.CLEAN) {
+            return state.sync() == Sync.FAILED;
+        }
+        boolean mirrored = record.sync() == (record.role() == Role.PRIMARY ? Sync.REPLICATING : Sync.LOST);
+        return mirrored
+                && record.role() != Role.SECONDARY
+                && state.sync() != Sync.REPLICATING
+                && !record.volume().mirrorsAsynchronously()
+                && side.evidence.vouches(System.nanoTime());
+    }
+}

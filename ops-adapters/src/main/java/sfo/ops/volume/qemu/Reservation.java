@@ -1,0 +1,100 @@
+package sfo.ops.volume.qemu;
+
+import java.io.IOException;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.Set;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Durable;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.Backing;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
+
+/**
+ * The space of a backing file on its file system. A reserved file keeps its blocks, also where the volume writes zeros.
+ *
+ * @param marker exists while the whole file is reserved
+ */
+record Reservation(Exec exec, Backing backing, Path marker) {
+    /** The others either copy on write, which defeats a reservation, or are in memory. */
+    private static final Set<String> FILE_SYSTEMS = Set.of("ext4", "xfs");
+
+    private static final long LEAST_LEFT = 16L << 20;
+    private static final long FULL = 1L << 20;
+
+    boolean isHeld() {
+        return Files.exists(marker);
+    }
+
+    /** Reserves the volume's size if a tenth of the file system stays free. Otherwise the file is sparse. */
+    void make(Call call) throws HostException {
+        try {
+            boolean possible = false;
+            if (Files.isRegularFile(backing.path())) {
+                FileStore store = Files.getFileStore(backing.path());
+                long left = store.getUsableSpace() - unallocated(call);
+                possible =
+                        FILE_SYSTEMS.contains(store.type()) && left >= Math.max(LEAST_LEFT, store.getTotalSpace() / 10);
+            }
+            String bytes = Long.toString(backing.volume().bytes());
+            if (possible
+                    && exec.run(
+                                    call,
+                                    "fallocate",
+                                    "--length",
+                                    bytes,
+                                    "--",
+                                    backing.path().toString())
+                            .ok()) {
+                // Cached pages make unwritten blocks look like data.
+                exec.need(call, "dd", "if=" + backing.path(), "iflag=nocache", "count=0", "status=none");
+                Durable.write(marker, new byte[0]);
+            } else {
+                forget();
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot reserve the space of " + backing.path() + ": " + e, e);
+        }
+    }
+
+    void forget() throws HostException {
+        try {
+            Files.deleteIfExists(marker);
+        } catch (IOException e) {
+            throw new HostException("cannot remove " + marker + ": " + e, e);
+        }
+    }
+
+    /** Whether a write to an unused part of the volume would fail now. */
+    boolean isExhausted(Call call) throws HostException {
+        return isSparse() && free() < FULL && unallocated(call) > 0;
+    }
+
+    Optional<Reason> finding(String appliance, Call call) throws HostException {
+        long missing = isSparse() ? unallocated(call) - free() : 0;
+        return missing <= 0
+                ? Optional.empty()
+                : Optional.of(ReasonCode.SPACE_NOT_RESERVED.warns(
+                        backing.path() + " on " + appliance + " is sparse, and its file system is "
+                                + ((missing >> 20) + 1) + " MiB too small to hold all of volume "
+                                + backing.volume().name(),
+                        "free that much space there; writes fail when it runs out"));
+    }
+
+    private boolean isSparse() {
+        return !isHeld() && Files.isRegularFile(backing.path());
+    }
+
+    /** The daemon runs as root, and may use the blocks that are kept from other users. */
+    private long free() {
+        return backing.path().toFile().getFreeSpace();
+    }
+
+    private long unallocated(Call call) throws HostException {
+        return Math.max(0, backing.volume().bytes() - backing.allocatedBytes(exec, call));
+    }
+}

@@ -1,0 +1,45 @@
+package sfo.ops.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+class IdleDiskTest {
+    private static final long STEP = Duration.ofSeconds(3).toNanos();
+
+    private final IdleDisk disk = new IdleDisk(0);
+    private long now;
+    private long counter;
+
+    /** Returns the number of probes. Each leaves some I/O behind it. */
+    private int pass(Duration time, long sectorsPerStep) {
+        int probes = 0;
+        for (long end = now + time.toNanos(); now < end; now += STEP) {
+            counter += sectorsPerStep;
+            if (disk.isInUse(counter, now)) {
+                probes++;
+                disk.onProbed(counter, now);
+                counter += 16;
+            }
+        }
+        return probes;
+    }
+
+    @Test
+    void aVolumeThatOnlyTheProbeWritesToIsLeftAlone() {
+        assertThat(pass(IdleDisk.AWAKE, 0)).isPositive();
+        assertThat(pass(Duration.ofHours(1), 0)).isZero();
+    }
+
+    @Test
+    void oneRequestToAnIdleVolumeStartsTheProbesAgain() {
+        pass(Duration.ofHours(1), 0);
+        assertThat(pass(Duration.ofSeconds(3), 1)).isOne();
+    }
+
+    @Test
+    void aBusyVolumeIsProbedWithoutABreak() {
+        assertThat(pass(Duration.ofHours(1), IdleDisk.NOISE + 1)).isEqualTo(1_200);
+    }
+}
