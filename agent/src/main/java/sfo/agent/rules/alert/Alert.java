@@ -17,6 +17,7 @@ public record Alert(Kind kind, String subject, Severity severity, String summary
     public enum Kind {
         APPLIANCE_DOWN(0),
         GROUP_NOT_SERVED(10),
+        RESOURCE_FAILED(1),
         MIRROR_DEGRADED(15),
         FAILOVER_NOT_READY(30),
         VOLUME_FULL(0),

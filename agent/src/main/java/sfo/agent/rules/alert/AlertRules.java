@@ -13,6 +13,7 @@ import sfo.agent.rules.alert.Alert.Kind;
 import sfo.agent.rules.alert.Alert.Severity;
 import sfo.agent.rules.group.GroupViews;
 import sfo.protocol.control.Views;
+import sfo.protocol.model.Health;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
@@ -23,6 +24,11 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
     private static final Duration CERTIFICATE_NOTICE = Duration.ofDays(30);
     private static final Predicate<Reason> NOT_SERVED =
             ReasonCode.anyOf(ReasonCode.NOT_SERVED, ReasonCode.RESOURCE_OFFLINE, ReasonCode.WRITES_HELD);
+    private static final Predicate<Reason> FAULTS = ReasonCode.anyOf(
+                    ReasonCode.NOT_SERVED, ReasonCode.FILE_SYSTEM_ERRORS, ReasonCode.STANDBY_FAULT)
+            .and(reason -> !reason.resource().isEmpty() && !reason.resource().startsWith("unit:"))
+            .or(ReasonCode.DISK_UNWRITABLE::isOf);
+
     private static final int REASONS_SHOWN = 5;
 
     /** A group's heartbeats tell within seconds. The cluster's slower view covers appliances that share no group. */
@@ -50,6 +56,7 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
         seen.down().forEach(appliance -> alerts.add(applianceDown(seen, appliance)));
         for (Views.GroupView group : seen.status().groups()) {
             if (group.state() != Views.GroupState.WITNESS) {
+                alerts.addAll(faults(seen, group));
                 notServed(seen, group).ifPresent(alerts::add);
                 group.mirrors().forEach(mirror -> degraded(group, mirror).ifPresent(alerts::add));
                 found(
@@ -79,6 +86,37 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
         seen.services().forEach(service -> failed(service).ifPresent(alerts::add));
         certificate(seen).ifPresent(alerts::add);
         return alerts;
+    }
+
+    /** A standby raises these too, because the appliance with the fault may be unable to send anything. */
+    private static List<Alert> faults(Observation seen, Views.GroupView group) {
+        String name = group.definition().name();
+        List<Alert> alerts = new ArrayList<>();
+        for (Reason reason : group.reasons()) {
+            if (FAULTS.test(reason) && !reason.resource().startsWith("other:")) {
+                boolean ofOwner = ReasonCode.anyOf(ReasonCode.NOT_SERVED, ReasonCode.FILE_SYSTEM_ERRORS)
+                        .test(reason);
+                alerts.add(new Alert(
+                        Kind.RESOURCE_FAILED,
+                        name + "/"
+                                + (reason.resource().isEmpty()
+                                        ? "journal"
+                                        : (ofOwner ? "" : "standby-") + reason.resource()),
+                        ReasonCode.NOT_SERVED.isOf(reason) ? Severity.CRITICAL : Severity.WARNING,
+                        "group " + name + ": " + reason.text(),
+                        reason.mend(),
+                        ofOwner ? remedy(seen, group) : "sfo status " + name));
+            }
+        }
+        return alerts;
+    }
+
+    /** Of the commands that the active appliance advises, a standby can run only a move. */
+    private static String remedy(Observation seen, Views.GroupView group) {
+        return group.health()
+                .map(Health::command)
+                .filter(command -> !command.isEmpty() && (!isStandby(seen, group) || command.startsWith("sfo move ")))
+                .orElse("sfo status " + group.definition().name());
     }
 
     /** The alert for the findings with this code, if the group's status has any. */
@@ -181,9 +219,11 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
             detail = group.waiting().isEmpty()
                     ? "Its resources are not running on " + active + "."
                     : "State: " + group.waiting();
+            command = remedy(seen, group);
         } else if (!broken.isEmpty()) {
             summary = "group " + name + " is not fully served";
             detail = "Clients cannot use some resources." + explained(broken);
+            command = remedy(seen, group);
         } else {
             return Optional.empty();
         }

@@ -4,7 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Stream;
+import sfo.agent.rules.health.HealthViews;
 import sfo.agent.rules.readiness.MaintenanceRules;
 import sfo.agent.rules.readiness.ReplicaRules;
 import sfo.agent.rules.readiness.SpareRules;
@@ -15,6 +17,7 @@ import sfo.protocol.control.Views;
 import sfo.protocol.control.Views.GroupState;
 import sfo.protocol.events.SagaEvent;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Health;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
@@ -31,6 +34,7 @@ public final class GroupViews {
      * @param waiting what it waits for; empty if nothing
      * @param replicas the mirror states in the last heartbeat of each member that is heard
      * @param notes why automatic failover would not run
+     * @param health the last report of this appliance, and of each member that is heard
      */
     public record Known(
             sfo.agent.rules.group.GroupState state,
@@ -41,7 +45,8 @@ public final class GroupViews {
             Optional<SagaState> saga,
             String waiting,
             Map<String, List<MirrorState>> replicas,
-            List<Reason> notes) {
+            List<Reason> notes,
+            Map<String, Health> health) {
         public Known(
                 sfo.agent.rules.group.GroupState state,
                 GroupRules.Standing standing,
@@ -50,7 +55,7 @@ public final class GroupViews {
                 List<String> broken,
                 Optional<SagaState> saga,
                 String waiting) {
-            this(state, standing, mirrors, heard, broken, saga, waiting, Map.of(), List.of());
+            this(state, standing, mirrors, heard, broken, saga, waiting, Map.of(), List.of(), Map.of());
         }
     }
 
@@ -67,6 +72,7 @@ public final class GroupViews {
         boolean holds = k.standing() == GroupRules.Standing.HOLDS;
         List<Reason> reasons = new ArrayList<>(host);
         reasons.addAll(k.notes());
+        reasons.addAll(faults(k, self));
         if (holds) {
             reasons.addAll(UndoRules.holderReadiness(definition, self, k.mirrors(), k.heard(), k.broken()));
             reasons.addAll(SpareRules.unusable(definition, k.replicas()));
@@ -100,10 +106,31 @@ public final class GroupViews {
                                 reasons,
                                 MaintenanceRules.warnings(
                                         definition, k.state().claim().appliance()),
+                                splitBrainCopies(k, self),
                                 beside)
                         .flatMap(List::stream)
                         .toList(),
-                operation);
+                operation,
+                Optional.empty(),
+                Optional.ofNullable(k.health().get(k.state().claim().appliance())));
+    }
+
+    /** What the members' health probes have found. */
+    public static List<Reason> faults(Known k, String self) {
+        String owner = k.state().claim().appliance();
+        return new TreeMap<>(k.health())
+                .entrySet().stream()
+                        .flatMap(member -> (member.getKey().equals(owner)
+                                        ? HealthViews.ofOwner(owner, member.getValue(), owner.equals(self))
+                                        : HealthViews.ofStandby(member.getKey(), member.getValue()))
+                                .stream())
+                        .toList();
+    }
+
+    private static List<Reason> splitBrainCopies(Known k, String self) {
+        Map<String, List<MirrorState>> all = new TreeMap<>(k.replicas());
+        all.put(self, k.mirrors());
+        return HealthViews.splitBrainCopies(all);
     }
 
     /** The operation that is open is not in the journal. */
@@ -131,7 +158,8 @@ public final class GroupViews {
         if (k.standing() != GroupRules.Standing.HOLDS) {
             return GroupState.STANDING_BY;
         }
-        if (!k.state().claim().appliance().equals(definition.home()) && !ReasonCode.RESOURCE_OFFLINE.isIn(reasons)) {
+        if (!k.state().claim().appliance().equals(definition.home())
+                && reasons.stream().noneMatch(ReasonCode.anyOf(ReasonCode.RESOURCE_OFFLINE, ReasonCode.NOT_SERVED))) {
             return GroupState.FAILED_OVER;
         }
         return reasons.isEmpty() ? GroupState.NORMAL : GroupState.DEGRADED;

@@ -68,6 +68,7 @@ public final class SurveyRules {
                             ReplicaRules.inherentLoss(group.name(), volume).ifPresent(reasons::add));
         }
         reasons.addAll(known.notes());
+        reasons.addAll(GroupViews.faults(known, self));
         reasons.addAll(HostRules.mtus(group, surveys));
         reasons.addAll(ExposureRules.of(group));
         reasons.addAll(NfsHandleRules.warnings(group));

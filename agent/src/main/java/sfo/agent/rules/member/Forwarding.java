@@ -10,6 +10,7 @@ import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.member.core.RequestOrigin;
 import sfo.agent.rules.member.core.Stage;
+import sfo.agent.rules.member.core.Stage.Forwarded;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.readiness.MoveRules;
 import sfo.protocol.control.Answer;
@@ -26,13 +27,6 @@ import sfo.protocol.peer.GroupMessage.Beat;
  * after its operator was told that no answer came.
  */
 final class Forwarding {
-    /**
-     * The standby waits for the active appliance's answer.
-     *
-     * @param reportedAt when it last reported on the request, by the monotonic clock
-     */
-    record Forwarded(String to, long reportedAt) implements Stage {}
-
     private final DecisionContext context;
     private final CurrentOperation operation;
     private final LivenessMachine liveness;

@@ -23,7 +23,7 @@ final class Heartbeats {
             .on(Conclusion.Adopt.class, (s, adopt) -> s.m.claims.adopt(adopt.claim(), "reported by " + s.peer))
             .on(Conclusion.Conflict.class, (s, conflict) -> s.m.claims.onConflict(conflict.other()))
             .on(Conclusion.Release.class, (s, release) -> s.m.sagas.release())
-            .on(Conclusion.Confirmed.class, (s, confirmed) -> s.m.resume.onConfirmed(s.peer + " confirmed the claim"))
+            .on(Conclusion.Confirmed.class, (s, confirmed) -> s.m.resume.onConfirmed(confirmation(s)))
             .on(Conclusion.AskDefinition.class, (s, ask) -> s.m.context.askDefinition(s.peer))
             .on(Conclusion.SendDefinition.class, (s, send) -> s.m.context.sendDefinition(s.peer))
             .on(Conclusion.PermitUsed.class, (s, used) -> s.m.giver.commit(s.peer + " is serving the group"))
@@ -38,6 +38,12 @@ final class Heartbeats {
     private record Sender(Machines m, String peer) {}
 
     private Heartbeats() {}
+
+    private static String confirmation(Sender sender) {
+        return sender.m.context.claim().isCeded()
+                ? "the former active appliance ceded the group after a fault of its storage"
+                : sender.peer + " confirmed the claim";
+    }
 
     static void receive(Machines m, Beat beat) {
         DecisionContext context = m.context;
@@ -79,6 +85,7 @@ final class Heartbeats {
         m.standby.poll();
         m.failover.beginIfDue();
         m.resume.pollVote();
+        m.cession.poll();
         if (m.election.catchUp()) {
             m.vote.onCaughtUp();
         }
@@ -150,6 +157,9 @@ final class Heartbeats {
                 .isEmpty()) {
             return List.of();
         }
+        if (m.escalation.isWithdrawing()) {
+            return List.of();
+        }
         GroupMessage heartbeat = compose(m);
         Stream<String> removedOwner = Stream.of(context.claim().appliance())
                 .filter(owner -> !owner.isEmpty() && !context.definition().hasVoter(owner));
@@ -180,6 +190,7 @@ final class Heartbeats {
                 active && m.lease.announcesBound(),
                 m.preparation.destination(),
                 AutomaticFailover.stopReason(context.journal()),
-                Optional.of(context.journal().replicas()));
+                Optional.of(context.journal().replicas()),
+                m.escalation.report());
     }
 }

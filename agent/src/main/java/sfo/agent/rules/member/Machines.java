@@ -12,12 +12,15 @@ import sfo.agent.rules.member.core.Moment;
 import sfo.agent.rules.member.core.Signal;
 import sfo.agent.rules.member.election.Claims;
 import sfo.agent.rules.member.election.ElectionMachine;
+import sfo.agent.rules.member.escalation.Escalation;
 import sfo.agent.rules.member.failover.AutomaticFailover;
 import sfo.agent.rules.member.failover.FailoverMachine;
 import sfo.agent.rules.member.failover.Preflight;
+import sfo.agent.rules.member.handover.Cession;
 import sfo.agent.rules.member.handover.HandoverGiver;
 import sfo.agent.rules.member.handover.HandoverPreparation;
 import sfo.agent.rules.member.handover.HandoverReceiver;
+import sfo.agent.rules.member.health.HealthMachine;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.member.replication.LocalReplicas;
@@ -35,6 +38,7 @@ final class Machines {
     final LocalReplicas replicas;
     final ReplicaVote vote;
     final LeaseMachine lease;
+    final HealthMachine health;
     final Claims claims;
     final ElectionMachine election;
     final Sagas sagas;
@@ -43,12 +47,14 @@ final class Machines {
     final DefinitionReceiver definitions;
     final StandbyChange standby;
     final ChangeMachine change;
+    final Cession cession;
     final HandoverPreparation preparation;
     final HandoverGiver giver;
     final HandoverReceiver receiver;
     final Preflight preflight;
     final AutomaticFailover automatic;
     final FailoverMachine failover;
+    final Escalation escalation;
     final Forwarding forwarding;
 
     private final long definedAt;
@@ -61,20 +67,24 @@ final class Machines {
         replicas = new LocalReplicas(context, memory.replicas(), liveness);
         vote = new ReplicaVote(context, memory.vote(), liveness, replicas);
         lease = new LeaseMachine(context, memory.lease(), liveness);
+        health = new HealthMachine(context, memory.health(), liveness, replicas);
         claims = new Claims(context, liveness, vote, lease);
         election = new ElectionMachine(context, liveness, lease, claims);
         sagas = new Sagas(context, liveness);
-        monitor = new ServiceMonitor(context, memory.monitor());
-        resume = new ResumeMachine(context, memory.resume(), replicas, vote, lease, claims, election, sagas, monitor);
+        monitor = new ServiceMonitor(context, memory.monitor(), health);
+        resume = new ResumeMachine(
+                context, memory.resume(), replicas, vote, lease, health, claims, election, sagas, monitor);
         definitions = new DefinitionReceiver(context, lease, claims, election, sagas);
         standby = new StandbyChange(context, liveness, replicas);
         change = new ChangeMachine(context, definedAt, liveness, vote, claims, sagas, monitor, resume, standby);
-        preparation = new HandoverPreparation(context, liveness, replicas, sagas, standby);
+        cession = new Cession(context, liveness, replicas, health, claims, election, sagas);
+        preparation = new HandoverPreparation(context, liveness, replicas, health, sagas, standby, cession);
         giver = new HandoverGiver(context, memory.giver(), liveness, replicas, lease, claims, election);
         receiver = new HandoverReceiver(context, memory.receiver(), lease, claims, sagas);
         preflight = new Preflight(context, liveness, replicas, lease, monitor, giver);
-        automatic = new AutomaticFailover(context, liveness, replicas, resume);
+        automatic = new AutomaticFailover(context, liveness, replicas, lease, resume);
         failover = new FailoverMachine(context, liveness, lease, claims, election, sagas, preflight, automatic);
+        escalation = new Escalation(context, health, vote, lease, monitor, preparation, automatic);
         forwarding = new Forwarding(context, liveness);
     }
 
@@ -85,6 +95,7 @@ final class Machines {
                 replicas.memory(),
                 vote.memory(),
                 lease.memory(),
+                health.memory(),
                 monitor.memory(),
                 resume.memory(),
                 giver.memory(),

@@ -63,6 +63,14 @@ public final class MemberRules {
             .on(Input.SagaServes.class, (m, in) -> m.change.onSagaServes(in))
             .on(Input.ServerEnded.class, (m, in) -> m.monitor.probeSoon())
             .on(Input.ResourcesProbed.class, (m, in) -> m.monitor.onProbed(in))
+            .on(Input.HealthChecked.class, (m, in) -> {
+                m.health.onChecked(in);
+                m.escalation.onChecked();
+            })
+            .on(Input.Repaired.class, (m, in) -> {
+                m.health.onRepaired(in);
+                m.monitor.probeSoon();
+            })
             .on(Input.SagaRead.class, OperatorRequests::onSagaRead)
             .on(Input.SagaEnded.class, (m, in) -> SagaOutcomes.onEnded(m, in.saga(), in.state()))
             .on(Input.SagaNeverOpened.class, (m, in) -> Recovery.onSagaNeverOpened(m, in.saga()))
@@ -73,6 +81,7 @@ public final class MemberRules {
 
     private static final BiConsumer<Machines, Signal> SIGNALS = new Dispatch<Signal, Machines>(Signal.class)
             .on(Signal.Finishing.class, (m, signal) -> m.automatic.onFinishing(signal.answer()))
+            .on(Signal.HandingOver.class, (m, signal) -> m.automatic.onHandingOver())
             .on(Signal.HeartbeatDue.class, (m, signal) -> Heartbeats.send(m))
             .on(Signal.StandbyChanged.class, (m, signal) -> m.preparation.resync(signal.standby()))
             .complete();
@@ -126,6 +135,7 @@ public final class MemberRules {
         m.giver.onTick();
         m.receiver.onTick();
         m.failover.requestVotes();
+        m.health.onTick();
         m.monitor.onTick();
         m.replicas.stopAnnounced();
         m.vote.onTick();
@@ -159,5 +169,6 @@ public final class MemberRules {
         m.resume.poll();
         m.failover.poll();
         m.preparation.poll();
+        m.cession.poll();
     }
 }

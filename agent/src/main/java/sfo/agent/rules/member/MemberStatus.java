@@ -9,9 +9,11 @@ import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.member.core.Member;
+import sfo.agent.rules.member.core.Moment;
 import sfo.agent.rules.member.failover.AutomaticFailover;
 import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Health;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.peer.GroupMessage.Beat;
@@ -67,6 +69,17 @@ public final class MemberStatus {
         return "for another member to confirm that " + me.self()
                 + " is still the active appliance; if all other members are down, run: sfo resume " + me.group()
                 + (journal.mayWriteAlone() ? "" : " --override \"REASON\"");
+    }
+
+    /** The health of this appliance and of those that respond, by appliance. */
+    public static Map<String, Health> health(Member me, GroupState journal, Memory memory, Moment now) {
+        Map<String, Health> all = new TreeMap<>();
+        memory.liveness().heartbeats().forEach((member, beat) -> beat.health().ifPresent(it -> all.put(member, it)));
+        new Machines(me, journal, memory, now, (m, signal) -> {})
+                .escalation
+                .report()
+                .ifPresent(it -> all.put(me.self(), it));
+        return all;
     }
 
     /** What keeps automatic failover from running although it is turned on, on this appliance and on those that respond. */

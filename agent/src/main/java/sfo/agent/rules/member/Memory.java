@@ -4,6 +4,7 @@ import java.util.Optional;
 import sfo.agent.rules.member.core.Operation;
 import sfo.agent.rules.member.handover.GiverMemory;
 import sfo.agent.rules.member.handover.ReceiverMemory;
+import sfo.agent.rules.member.health.HealthMemory;
 import sfo.agent.rules.member.lease.LeaseMemory;
 import sfo.agent.rules.member.liveness.LivenessMemory;
 import sfo.agent.rules.member.replication.ReplicaMemory;
@@ -21,6 +22,7 @@ public record Memory(
         ReplicaMemory replicas,
         VoteMemory vote,
         LeaseMemory lease,
+        HealthMemory health,
         MonitorMemory monitor,
         ResumeMemory resume,
         GiverMemory giver,
@@ -34,6 +36,7 @@ public record Memory(
                 ReplicaMemory.EMPTY,
                 VoteMemory.EMPTY,
                 LeaseMemory.fresh(nanos),
+                HealthMemory.EMPTY,
                 MonitorMemory.fresh(nanos),
                 ResumeMemory.fresh(nanos),
                 GiverMemory.fresh(nanos),

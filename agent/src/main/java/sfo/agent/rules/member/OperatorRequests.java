@@ -80,6 +80,8 @@ final class OperatorRequests {
         String appliance = planned.request().appliance();
         if (!m.context.definition().members().contains(appliance)) {
             m.operation.finish(MoveRules.notAMember(m.context.definition(), appliance));
+        } else if (planned.isMove() && m.cession.isNeeded()) {
+            m.preparation.move(appliance);
         } else if (!m.context.isActive()) {
             m.forwarding.begin(planned);
         } else if (planned.isMove()) {

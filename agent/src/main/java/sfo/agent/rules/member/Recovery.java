@@ -10,6 +10,7 @@ import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.Operation;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.core.Stage;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.agent.rules.saga.SagaRequest;
 import sfo.protocol.control.Answer;
@@ -46,7 +47,7 @@ final class Recovery {
     /** Only an operation whose saga reached the journal, or that runs on another appliance, can continue. */
     private static void abortUnstoredOperation(Machines m) {
         Optional<String> saga = m.operation.current().flatMap(Operation::saga);
-        if (m.operation.isIn(Forwarding.Forwarded.class)
+        if (m.operation.isIn(Stage.Forwarded.class)
                 || (saga.isPresent() && saga.equals(m.context.journal().openOperation()))) {
             return;
         }

@@ -4,6 +4,7 @@ import java.util.Optional;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.core.Stage;
 import sfo.agent.rules.saga.SagaState;
 import sfo.agent.rules.saga.SagaViews;
 import sfo.protocol.events.GroupEvent;
@@ -38,7 +39,7 @@ final class SagaOutcomes {
         Optional<SagaEvent.HandOverEnded> failedHandover = saga.handOver().filter(ended -> !ended.opened());
         if (failedHandover.isPresent()) {
             m.resume.onHandoverFailed(saga, failedHandover.get().why());
-        } else if (!m.resume.restartAfter(id)) {
+        } else if (!m.resume.restartAfter(id) && !m.cession.continueAfter(id)) {
             if (saga.opened().orElseThrow().kind() == SagaEvent.Kind.RESUME
                     && saga.undo().isEmpty()) {
                 m.resume.onResumeEnded(outcome == Outcome.DONE, saga.why());
@@ -82,7 +83,7 @@ final class SagaOutcomes {
 
     private static void answer(Machines m, String id, SagaState saga, Outcome outcome) {
         // The active appliance answers a forwarded move, unless the saga here is stuck and it cannot learn the outcome.
-        boolean answeredElsewhere = m.operation.isIn(Forwarding.Forwarded.class) && outcome != Outcome.NEEDS_ATTENTION;
+        boolean answeredElsewhere = m.operation.isIn(Stage.Forwarded.class) && outcome != Outcome.NEEDS_ATTENTION;
         if (m.operation.isEmpty() || !m.operation.get().runs(id) || answeredElsewhere) {
             return;
         }

@@ -130,6 +130,13 @@ public final class ReadinessRules {
                 && List.of(Sync.REPLICATING, Sync.LOST, Sync.CLEAN).contains(state.sync())) {
             return List.of(wentOn(in, volume, state)); // The replica predates the active appliance.
         }
+        if (state.sync() == Sync.INCONSISTENT && state.otherCopies().older()) {
+            return List.of(ReasonCode.MIRROR_BEHIND.lossy(
+                    "a resync of volume " + volume.name() + " is incomplete; the replica can return to its state of "
+                            + since(state),
+                    "to fail over and lose the writes since then, run: sfo failover "
+                            + in.group().name() + " --accept-loss"));
+        }
         boolean bySnapshots = volume.bySnapshots();
         return switch (state.sync()) {
             case REPLICATING -> bySnapshots ? olderThanLost(in, volume, state) : unnoticed(in, volume);
@@ -182,6 +189,8 @@ public final class ReadinessRules {
         return switch (state.sync()) {
             case REPLICATING -> in.lastSign();
             case LOST, CLEAN, SOLO, BLOCKED, OUTDATED -> state.since();
+            case INCONSISTENT ->
+                state.since().filter(since -> state.otherCopies().older());
             default -> Optional.empty();
         };
     }

@@ -76,7 +76,8 @@ public final class UndoRules {
      */
     public static Optional<Reason> stillJoining(String home, List<Views.MemberView> members) {
         boolean settled = members.stream()
-                .anyMatch(member -> member.state().equals(member.appliance().equals(home) ? "up" : "unreachable"));
+                .anyMatch(member -> member.state().equals("unreachable")
+                        || (member.appliance().equals(home) && member.state().equals("up")));
         return settled
                 ? Optional.empty()
                 : Optional.of(ReasonCode.HOME_BUSY.blocks(

@@ -52,7 +52,8 @@ public record Adjustment(List<Step> apply, List<Step> revert) {
             return isSameOn(is.appliance(), was.definition(), is.definition());
         }
         if (old instanceof PrimaryVolume was && now instanceof PrimaryVolume is) {
-            return was.equals(is.withGuard(was.guarded())); // that mattered when it was taken
+            return was.equals(is.withGuard(was.guarded())
+                    .withLossAccepted(was.lossAccepted())); // that mattered when it was taken
         }
         return old.equals(now);
     }

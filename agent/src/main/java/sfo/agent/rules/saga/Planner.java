@@ -179,13 +179,9 @@ public final class Planner {
                 && volume.mirrorsAsynchronously()
                 && !volume.hasPool()
                 && !skipped.contains(ResourceNames.fileSystemCheck(volume))) {
-            last = add(
-                    steps,
-                    "storage.check." + volume.name(),
-                    Phase.STORAGE,
-                    new Resource.CheckedFileSystem(group, volume),
-                    List.of(last),
-                    Duration.ofHours(12).toMillis());
+            Step check = check(group, volume, List.of(last));
+            steps.add(check);
+            last = check.id();
         }
         return add(
                 steps,
@@ -195,6 +191,17 @@ public final class Planner {
                 List.of(last),
                 // with multihost ZFS first listens for the other host: about a minute in all, by its defaults
                 volume.hasPool() ? 180_000 : 60_000);
+    }
+
+    static Step check(String group, Volume volume, List<String> after) {
+        Resource check = new Resource.CheckedFileSystem(group, volume);
+        return new Step(
+                "storage.check." + volume.name(),
+                Phase.STORAGE,
+                check,
+                after,
+                Duration.ofHours(12).toMillis(),
+                true);
     }
 
     /** The mount, or the pool import, of a volume. */

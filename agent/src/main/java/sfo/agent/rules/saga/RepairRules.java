@@ -1,17 +1,23 @@
 package sfo.agent.rules.saga;
 
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
+import sfo.protocol.model.Fault;
 import sfo.protocol.plan.Phase;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
+import sfo.protocol.plan.Resource.RaisedInterface.Fallback;
 import sfo.protocol.plan.Step;
 
 /**
  * Decides what to repair after the active appliance probes its resources. A server that has exited leaves the failover
  * IP answering without a service behind it (I6), so it is restarted. An interface that was lost with its NIC is
- * restored. Anything else is left to an operator.
+ * restored. Faults that the health probes find have their own sequences.
  */
 public final class RepairRules {
     private RepairRules() {}
@@ -59,6 +65,45 @@ public final class RepairRules {
                                 .filter(step ->
                                         slot(step).filter(slots::contains).isPresent()))
                 .toList();
+    }
+
+    /**
+     * The steps of one repair.
+     *
+     * @param stop reverted in this order
+     * @param check a mount whose file system is checked after that
+     * @param start then applied in this order, unless they hold
+     */
+    public record Sequence(List<Step> stop, Optional<Step> check, List<Step> start) {}
+
+    /** How to repair a fault without touching the mirror. The address goes down before a volume does (I6). */
+    public static Sequence repair(Fault fault, int attempt, Plan served) {
+        Plan plan = PlanVariants.withFallback(Planner.withoutMirrorSteps(served), Fallback.CARRIER);
+        if (fault.kind() == Fault.Kind.SERVER) {
+            List<Step> server = plan.step("servers." + fault.name()).stream().toList();
+            return new Sequence(fault.hangs() || attempt > 1 ? server : List.of(), Optional.empty(), server);
+        }
+        if (fault.kind() == Fault.Kind.DAEMON) {
+            return new Sequence(
+                    List.of(),
+                    Optional.empty(),
+                    plan.step("storage.primary." + fault.name()).stream().toList());
+        }
+        Optional<Step> mount = plan.step("storage.mount." + fault.name());
+        Set<String> affected = new HashSet<>();
+        List<Step> start = new ArrayList<>();
+        for (Step step : plan.steps()) {
+            if (mount.equals(Optional.of(step)) || step.after().stream().anyMatch(affected::contains)) {
+                affected.add(step.id());
+                start.add(step);
+            } else if (step.resource() instanceof Resource.FreeAddress && !start.isEmpty()) {
+                start.add(step); // Another appliance may take over while the address is down.
+            }
+        }
+        List<Step> stop = new ArrayList<>(
+                start.stream().filter(step -> !step.resource().isProof()).toList());
+        Collections.reverse(stop);
+        return new Sequence(List.copyOf(stop), mount, List.copyOf(start));
     }
 
     private static Optional<String> slot(Step step) {

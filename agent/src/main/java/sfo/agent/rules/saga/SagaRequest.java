@@ -6,6 +6,7 @@ import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.control.Views.DossierView;
 import sfo.protocol.events.SagaEvent;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.Fault;
 import sfo.protocol.plan.Plan;
 
 /** What a group's member asks of a saga. A {@link SagaInput} goes to the saga's rules as it is; the others need the actor's help. */
@@ -16,6 +17,7 @@ public sealed interface SagaRequest
                 SagaRequest.Prepare,
                 SagaRequest.Adjust,
                 SagaRequest.Look,
+                SagaRequest.Repair,
                 SagaRequest.Wake {
     /**
      * Starts the plan.
@@ -46,6 +48,13 @@ public sealed interface SagaRequest
 
     /** Probes the served resources, and repairs those that can be repaired safely. */
     record Look() implements SagaRequest {}
+
+    /**
+     * Repairs what a health probe has found.
+     *
+     * @param attempt 1 for the first recent repair of that resource
+     */
+    record Repair(Fault fault, int attempt) implements SagaRequest {}
 
     /** Starts the actor, which then reverts a change that was interrupted when the agent stopped. */
     record Wake() implements SagaRequest {}

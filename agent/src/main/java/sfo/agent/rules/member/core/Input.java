@@ -8,6 +8,7 @@ import sfo.agent.rules.saga.AdjustResult;
 import sfo.agent.rules.saga.SagaState;
 import sfo.protocol.events.SagaEvent;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.Fault;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Target;
@@ -85,6 +86,12 @@ public sealed interface Input {
 
     /** The serving saga has probed its resources. */
     record ResourcesProbed(String saga, List<String> faults) implements Input {}
+
+    /** Answers {@link MemberEffect.CheckHealth}. */
+    record HealthChecked(Optional<String> term, List<Fault> faults) implements Input {}
+
+    /** The serving saga has finished a repair; {@code error} is empty if every step succeeded. */
+    record Repaired(String saga, String error) implements Input {}
 
     /** The state of the serving saga, after a probe of its resources. */
     record SagaServes(String saga, SagaState state) implements Input {}

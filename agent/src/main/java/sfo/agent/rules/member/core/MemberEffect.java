@@ -63,8 +63,21 @@ public sealed interface MemberEffect {
     /** Prepares cleanly stopped volumes to receive mirrored writes; {@link Input.TargetsOpened} answers. */
     record OpenTargets(Claim offer, List<Volume> volumes) implements MemberEffect {}
 
-    /** Looks for local processes that would prevent unmounting; {@link Input.MountsInspected} answers. */
-    record InspectMounts(String requestId, GroupDefinition group) implements MemberEffect {}
+    /**
+     * Runs the health probes at once, and then looks for local processes that would prevent unmounting. {@link
+     * Input.HealthChecked} and {@link Input.MountsInspected} answer, in that order.
+     */
+    record InspectMounts(String requestId, GroupDefinition group, CheckHealth health) implements MemberEffect {}
+
+    /**
+     * Runs the health probes that are due; {@link Input.HealthChecked} answers.
+     *
+     * @param term the serving saga; empty if this appliance does not serve the group
+     */
+    record CheckHealth(GroupDefinition group, Optional<String> term) implements MemberEffect {}
+
+    /** Frees the disk space that is reserved for the journal of a handover. */
+    record MakeRoom() implements MemberEffect {}
 
     /** Asks the members' hello endpoints which claim they know; {@link Input.PeerClaims} answers. */
     record AskClaims(String requestId, List<String> members) implements MemberEffect {}

@@ -10,6 +10,9 @@ public sealed interface Signal {
     /** The peers must be sent a heartbeat before the next tick. */
     record HeartbeatDue() implements Signal {}
 
+    /** This appliance is about to release the group for a move or an undo. */
+    record HandingOver() implements Signal {}
+
     /** The destination of an undo or move has become the standby. */
     record StandbyChanged(String standby) implements Signal {}
 }

@@ -7,4 +7,11 @@ public interface Stage {
 
     /** The operation waits for its saga to end. */
     record Running() implements Stage {}
+
+    /**
+     * A standby has forwarded the request, and waits for the active appliance's answer.
+     *
+     * @param reportedAt when that last reported on the request, by the monotonic clock
+     */
+    record Forwarded(String to, long reportedAt) implements Stage {}
 }

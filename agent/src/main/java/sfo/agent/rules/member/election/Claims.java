@@ -99,6 +99,12 @@ public final class Claims {
                 .ifPresent(to -> rollBack(to, context.claim(), why));
     }
 
+    /** Gives the claim of this appliance, which serves nothing, to its standby. That is bound as soon as it learns of it. */
+    public void cede(String to) {
+        store(Claim.ceded(context.claim().generation() + 1, to, context.newId()), "ceded to " + to);
+        lease.bind();
+    }
+
     private Claim returned(String to, Claim above) {
         return Claim.givenBack(above.generation() + 1, to, context.newId());
     }

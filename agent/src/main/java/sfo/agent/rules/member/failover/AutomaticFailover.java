@@ -14,11 +14,13 @@ import sfo.agent.rules.member.core.Assessment;
 import sfo.agent.rules.member.core.CurrentOperation;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.member.liveness.PeerState;
 import sfo.agent.rules.member.replication.LocalReplicas;
 import sfo.agent.rules.member.serving.ResumeMachine;
 import sfo.agent.rules.readiness.MaintenanceRules;
+import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.rules.readiness.VoteRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
@@ -48,21 +50,34 @@ public final class AutomaticFailover {
     /** Each member that could take over waits this much longer than the one before it. */
     private static final Duration STAGGER = Duration.ofSeconds(4);
 
+    /** An appliance that responds without its agent has this long after its lease has expired, enough for an upgrade. */
+    private static final Duration AGENT_GRACE = Duration.ofSeconds(25);
     /** A second automatic failover within this time is the last. */
     private static final Duration REPEAT_WINDOW = Duration.ofHours(1);
 
-    /** Refusals that mean that the active appliance may be running. They are not failed attempts. */
+    /** Refusals that mean that the active appliance may be running, or a receiver is not ready. They are not failed attempts. */
     private static final Set<ReasonCode> DOUBTS = Set.of(
-            ReasonCode.PEER_ALIVE, ReasonCode.ADDRESS_ANSWERS, ReasonCode.DEATH_UNPROVED, ReasonCode.NO_MAJORITY);
+            ReasonCode.PEER_ALIVE,
+            ReasonCode.ADDRESS_ANSWERS,
+            ReasonCode.DEATH_UNPROVED,
+            ReasonCode.NO_MAJORITY,
+            ReasonCode.DESTINATION_SILENT,
+            ReasonCode.DESTINATION_BUSY);
 
     private final DecisionContext context;
     private final CurrentOperation operation;
     private final LivenessMachine liveness;
     private final LocalReplicas replicas;
+    private final LeaseMachine lease;
     private final ResumeMachine resume;
 
     public AutomaticFailover(
-            DecisionContext context, LivenessMachine liveness, LocalReplicas replicas, ResumeMachine resume) {
+            DecisionContext context,
+            LivenessMachine liveness,
+            LocalReplicas replicas,
+            LeaseMachine lease,
+            ResumeMachine resume) {
+        this.lease = lease;
         this.context = context;
         this.operation = context.operation();
         this.liveness = liveness;
@@ -75,13 +90,16 @@ public final class AutomaticFailover {
         String active = context.claim().appliance();
         if (!context.exists()
                 || !isEnabled(context.definition(), active)
-                || liveness.state(active) != PeerState.DOWN
+                || (liveness.state(active) != PeerState.DOWN && !hasLostAgent())
                 || !mayStart(active)) {
             return Optional.empty();
         }
         int rank = successors(active).indexOf(context.self());
         // After a power failure of the whole site, this agent has never heard from the active appliance.
-        Optional<Long> lastNewsAt = liveness.lastNewsAt(active)
+        boolean down = liveness.state(active) == PeerState.DOWN;
+        Optional<Long> lastNewsAt = (down
+                        ? liveness.lastNewsAt(active)
+                        : liveness.lastInGroup(active).map(PeerResponse::nanos))
                 .or(() -> Optional.of(resume.memory().idleSince()).filter(start -> isDecidedByVote()));
         if (rank < 0 || lastNewsAt.isEmpty()) {
             return Optional.empty();
@@ -98,12 +116,53 @@ public final class AutomaticFailover {
         if (!GroupRules.isMajority(context.definition(), agreeing)) {
             return Optional.empty();
         }
-        String evidence = active + " failed its liveness probes, and " + String.join(", ", agreeing)
-                + " received no heartbeat from it for " + context.millisSince(lastNewsAt.get()) + " ms";
+        String evidence = active + (down ? " failed its liveness probes" : " let its lease expire") + ", and "
+                + String.join(", ", agreeing) + " received no heartbeat from it for "
+                + context.millisSince(lastNewsAt.get()) + " ms";
         context.warn("automatic failover of group " + context.group() + ": " + evidence);
         Requests.Failover options = new Requests.Failover(
                 context.group(), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), false, false);
         return Optional.of(new OperatorRequest.Failover(options, new Operator(0, OPERATOR, evidence)));
+    }
+
+    /** The timing rule cannot vouch for a replica of an appliance that still runs. */
+    private boolean hasLostAgent() {
+        return (isDecidedByVote() || context.definition().mirroredVolumes().isEmpty()) && lease.hasExpired(AGENT_GRACE);
+    }
+
+    /**
+     * Whether this appliance may hand the group over by itself.
+     *
+     * @param staysBehind whether the fault cannot follow the group
+     */
+    public boolean mayHandOver(boolean staysBehind) {
+        return isEnabled(context.definition(), context.self())
+                && context.journal().autoStopped().isEmpty()
+                && context.journal().conflict().isEmpty()
+                && !context.journal().abstains()
+                && (staysBehind || !isRepeated());
+    }
+
+    /** An automatic handover counts from its start, and the count travels with the group. */
+    public void onHandingOver() {
+        if (isRunning() && context.definition().autoFailover().isPresent()) {
+            count();
+        }
+    }
+
+    private boolean isRepeated() {
+        return context.definition()
+                .autoFailover()
+                .flatMap(AutoFailover::last)
+                .filter(last -> last.plus(REPEAT_WINDOW).isAfter(context.now().wall()))
+                .isPresent();
+    }
+
+    private void count() {
+        Instant since = context.definition().autoFailover().orElseThrow().since();
+        context.define(context.definition()
+                .withAutoFailover(Optional.of(
+                        new AutoFailover(since, Optional.of(context.now().wall()), isRepeated()))));
     }
 
     private boolean isEnabled(GroupDefinition group, String active) {
@@ -143,7 +202,9 @@ public final class AutomaticFailover {
     boolean isRunning() {
         return operation
                 .request(OperatorRequest.Failover.class)
-                .filter(request -> request.by().user().equals(OPERATOR))
+                .map(OperatorRequest.Failover::by)
+                .or(() -> operation.request(OperatorRequest.Planned.class).map(OperatorRequest.Planned::by))
+                .filter(by -> by.user().equals(OPERATOR))
                 .isPresent();
     }
 
@@ -224,14 +285,8 @@ public final class AutomaticFailover {
         if (!failover.user().equals(OPERATOR) || setting.isEmpty() || !context.isActive()) {
             return;
         }
-        Instant now = context.now().wall();
-        boolean repeated = setting.get()
-                .last()
-                .filter(last -> last.plus(REPEAT_WINDOW).isAfter(now))
-                .isPresent();
         stop("");
-        context.define(context.definition()
-                .withAutoFailover(Optional.of(new AutoFailover(setting.get().since(), Optional.of(now), repeated))));
+        count();
     }
 
     /** @param why empty to clear an earlier stop */

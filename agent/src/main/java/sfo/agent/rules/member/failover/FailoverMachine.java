@@ -27,6 +27,7 @@ import sfo.agent.rules.readiness.FenceRules;
 import sfo.agent.rules.readiness.SpareRules;
 import sfo.agent.rules.readiness.UndoRules;
 import sfo.agent.rules.readiness.VoteRules;
+import sfo.agent.rules.saga.PlanVariants;
 import sfo.agent.rules.saga.Planner;
 import sfo.agent.rules.saga.SagaRequest;
 import sfo.protocol.control.Answer;
@@ -41,6 +42,7 @@ import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Propose.Basis;
 import sfo.protocol.plan.Plan;
+import sfo.protocol.plan.Resource.RaisedInterface.Fallback;
 
 /** A failover on the surviving appliance, from the request to the start of its saga. */
 public final class FailoverMachine {
@@ -94,7 +96,7 @@ public final class FailoverMachine {
     }
 
     public void schedulePoll() {
-        if (automatic.isRunning() && operation.get().saga().isEmpty()) {
+        if (automatic.isRunning() && operation.isIn(FailoverState.class)) {
             context.emit(new MemberEffect.WakeIn(POLL_MILLIS));
         }
     }
@@ -156,7 +158,12 @@ public final class FailoverMachine {
     private void onAssessed(Assessment assessment) {
         Requests.Failover options = options();
         String from = assessment.from();
-        List<Reason> reasons = objections(assessment);
+        // Nothing is powered off for a fault that the lease has already dealt with, unless the operator asks for it.
+        boolean byLease = !options.fence()
+                && operation.isIn(FailoverState.Assessing.class)
+                && preflight.isStoppedByLease(assessment, Duration.ofMillis(operation.elapsedMillis()));
+        List<Reason> reasons =
+                byLease ? preflight.findingsAfterLease(assessment, isOverridden()) : objections(assessment);
         preflight.recordProof(assessment, operation.get().waitingSinceWall());
         if (preflight.isClaimedByAnother(from)) {
             yieldTo(context.claim()); // Nothing was proved about the new owner.
@@ -183,13 +190,13 @@ public final class FailoverMachine {
             operation.finish(
                     FailoverRefusals.because(assessment, "maintenance began or automatic failover was turned off"));
         } else {
-            showPassed(from, reasons);
+            showPassed(from, reasons, byLease);
             if (options.dryRun()) {
                 operation.finish(Answers.plan(plan, context.me().fenceAgent(from)));
-            } else if (mustFence(from)) {
+            } else if (mustFence(from) && !byLease) {
                 fence(assessment);
             } else {
-                awaitLease(new FailoverState.Takeover(assessment, plan, claim));
+                awaitLease(new FailoverState.Takeover(assessment, plan, claim, byLease));
             }
         }
     }
@@ -203,14 +210,17 @@ public final class FailoverMachine {
         return isPoweredOff() ? FenceRules.afterwards(found, fenceAgent(assessment.from())) : found;
     }
 
-    private void showPassed(String from, List<Reason> reasons) {
+    private void showPassed(String from, List<Reason> reasons, boolean byLease) {
         String overridden = reasons.stream()
                 .filter(reason -> reason.weight() != Weight.WARNS)
                 .map(Reason::code)
                 .distinct()
                 .collect(Collectors.joining(", "));
         String title = overridden.isEmpty()
-                ? (mustFence(from) ? "Backup" : from + " is down; backup") + " and replicas are valid"
+                ? (byLease
+                                ? "The lease of " + from + " has expired; backup"
+                                : mustFence(from) ? "Backup" : from + " is down; backup")
+                        + " and replicas are valid"
                 : "Overridden by the operator: " + overridden;
         operation.showEnded("prove", title, true, operation.elapsedMillis(), "");
     }
@@ -275,7 +285,7 @@ public final class FailoverMachine {
         Duration remaining = isPoweredOff() || isOverridden() ? Duration.ZERO : lease.remaining();
         if (preflight.isClaimedByAnother(assessment.from())) {
             yieldTo(context.claim()); // The new owner's lease is being renewed.
-        } else if (!remaining.isZero() && hasResponded(assessment)) {
+        } else if (!remaining.isZero() && hasResponded(takeover)) {
             operation.finish(FailoverRefusals.stillResponding(assessment));
         } else if (!remaining.isZero()) {
             operation.enter(new FailoverState.AwaitingLease(takeover));
@@ -342,7 +352,7 @@ public final class FailoverMachine {
             claim(state.takeover());
         } else if (higher.isPresent()) {
             yieldTo(higher.get());
-        } else if (hasResponded(assessment)) {
+        } else if (hasResponded(state.takeover())) {
             operation.finish(FailoverRefusals.stillResponding(assessment));
         } else if (operation.hasWaited(CurrentOperation.PEER_TIMEOUT.plus(lease.voteDelay()))) {
             operation.finish(FailoverRefusals.noMajority(assessment, votes.size(), "acknowledged the claim"));
@@ -354,7 +364,7 @@ public final class FailoverMachine {
     /** Checks what may have changed since the assessment, and then stores the claim and opens the saga. */
     private void claim(FailoverState.Takeover takeover) {
         Assessment assessment = takeover.assessment();
-        boolean responded = !isOverridden() && hasResponded(assessment);
+        boolean responded = !isOverridden() && hasResponded(takeover);
         Optional<String> saga = context.journal().openOperation();
         if (saga.isPresent()
                 || !takeover.claim().outranks(context.claim())
@@ -407,7 +417,7 @@ public final class FailoverMachine {
         Operator by = request().by();
         operation.run(sagas.open(new SagaRequest.Open(
                 SagaEvent.Kind.FAILOVER,
-                override.isPresent() || assessment.isFenced() ? takeover.plan() : Planner.guarded(takeover.plan()),
+                plan(takeover),
                 takeover.claim(),
                 new Operator(
                         by.uid(),
@@ -417,13 +427,21 @@ public final class FailoverMachine {
                 OptionalLong.empty())));
     }
 
+    private Plan plan(FailoverState.Takeover takeover) {
+        Plan plan =
+                isOverridden() || takeover.assessment().isFenced() ? takeover.plan() : Planner.guarded(takeover.plan());
+        plan = options().acceptLoss() ? PlanVariants.acceptingLoss(plan) : plan;
+        return isOverridden() ? PlanVariants.withFallback(plan, Fallback.CARRIER) : plan;
+    }
+
     private void yieldTo(Claim other) {
         operation.finish(FailoverRefusals.outbid(context.me(), other));
     }
 
     /** Whether the failed appliance has been alive since its probe began. */
-    private boolean hasResponded(Assessment assessment) {
-        return liveness.lastAlive(assessment.from())
+    private boolean hasResponded(FailoverState.Takeover takeover) {
+        String from = takeover.assessment().from();
+        return (takeover.byLease() ? liveness.lastInGroup(from) : liveness.lastAlive(from))
                 .filter(response -> response.isAfter(operation.get().waitingSince()))
                 .isPresent();
     }

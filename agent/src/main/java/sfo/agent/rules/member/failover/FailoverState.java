@@ -28,6 +28,10 @@ public sealed interface FailoverState extends Stage {
     /** A majority of the voters must grant the claim. */
     record Voting(Takeover takeover, Ballot ballot) implements FailoverState, Candidacy {}
 
-    /** What the pre-flight checks have approved. */
-    record Takeover(Assessment assessment, Plan plan, Claim claim) {}
+    /**
+     * What the pre-flight checks have approved.
+     *
+     * @param byLease whether the failed appliance still responds, and only its expired lease has stopped it
+     */
+    record Takeover(Assessment assessment, Plan plan, Claim claim, boolean byLease) {}
 }

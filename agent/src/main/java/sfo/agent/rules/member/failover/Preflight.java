@@ -1,5 +1,6 @@
 package sfo.agent.rules.member.failover;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,6 +20,7 @@ import sfo.agent.rules.member.liveness.PeerState;
 import sfo.agent.rules.member.replication.LocalReplicas;
 import sfo.agent.rules.member.serving.ServiceMonitor;
 import sfo.agent.rules.readiness.CheckVerdict;
+import sfo.agent.rules.readiness.FenceRules;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.rules.readiness.ReplicaRules;
 import sfo.agent.rules.readiness.SpareRules;
@@ -132,7 +134,9 @@ public final class Preflight {
                 liveness.servedMirrors(from),
                 liveness.provedDownAt(from),
                 giver.hasJustHandedTo(from),
-                request instanceof OperatorRequest.Failover,
+                // A check predicts a failover, so it probes an active appliance that has fallen silent.
+                request instanceof OperatorRequest.Failover
+                        || (!context.ownsClaim() && liveness.heartbeat(from).isEmpty()),
                 evidence));
     }
 
@@ -158,7 +162,30 @@ public final class Preflight {
         if (needsLease) {
             lease.unreliable().ifPresent(all::add);
         }
+        if (liveness.heartbeat(from).isEmpty()) {
+            all.replaceAll(reason -> ReasonCode.PEER_ALIVE.isOf(reason)
+                    ? reason.withRemedy(
+                            "on " + from + ", run: systemctl restart sfo-agent; if that is not possible, power " + from
+                                    + " off and try again")
+                    : reason);
+        }
         return all;
+    }
+
+    /**
+     * Whether the appliance still responds, but its lease had expired before the checks began.
+     *
+     * @param elapsed how long the checks took
+     */
+    boolean isStoppedByLease(Assessment assessment, Duration elapsed) {
+        return ReasonCode.PEER_ALIVE.isIn(assessment.reasons()) && lease.hasExpired(elapsed);
+    }
+
+    /** The findings without the responses of an appliance that its lease has stopped. */
+    List<Reason> findingsAfterLease(Assessment assessment, boolean overridden) {
+        return findings(assessment, true, overridden).stream()
+                .filter(reason -> !ReasonCode.PEER_ALIVE.isOf(reason))
+                .toList();
     }
 
     /** What the voters are asked to confirm about the local replicas. */
@@ -202,7 +229,8 @@ public final class Preflight {
         List<Reason> found = new ArrayList<>(assessment.reasons());
         boolean missedHeartbeat =
                 !liveness.lastNewsAt(from).equals(liveness.lastResponse(from).map(PeerResponse::nanos));
-        if (missedHeartbeat && !ReasonCode.MIRROR_BEHIND.isIn(found)) {
+        // The appliance to which the group was ceded serves without a mirror.
+        if ((missedHeartbeat || context.claim().isCeded()) && !ReasonCode.MIRROR_BEHIND.isIn(found)) {
             ReplicaRules.superseded(assessment.group(), context.claim(), replicas.states())
                     .ifPresent(found::add);
         }
@@ -246,8 +274,12 @@ public final class Preflight {
     /** The active appliance reports what it knows of the others, and what would prevent a failover back to itself. */
     private Answer verdict(Assessment assessment) {
         if (!context.isActive()) {
-            List<Reason> reasons = findings(
-                    assessment, context.me().fenceAgent(assessment.from()).isEmpty(), false);
+            boolean fenced = context.me().fenceAgent(assessment.from()).isPresent();
+            List<Reason> reasons = isStoppedByLease(assessment, Duration.ZERO)
+                    ? findingsAfterLease(assessment, false)
+                    : fenced
+                            ? FenceRules.against(findings(assessment, false, false), false, context.group())
+                            : findings(assessment, true, false);
             return CheckVerdict.of(context.group(), context.self(), false, reasons, assessment.dossier());
         }
         List<Reason> reasons = new ArrayList<>(UndoRules.holderReadiness(

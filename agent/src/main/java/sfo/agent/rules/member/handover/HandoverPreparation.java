@@ -13,6 +13,8 @@ import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.Operation;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.core.Signal;
+import sfo.agent.rules.member.health.HealthMachine;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.member.replication.LocalReplicas;
 import sfo.agent.rules.member.serving.Sagas;
@@ -35,6 +37,8 @@ public final class HandoverPreparation {
     private final CurrentOperation operation;
     private final LivenessMachine liveness;
     private final LocalReplicas replicas;
+    private final HealthMachine health;
+    private final Cession cession;
     private final Sagas sagas;
     private final StandbyChange standby;
 
@@ -42,8 +46,12 @@ public final class HandoverPreparation {
             DecisionContext context,
             LivenessMachine liveness,
             LocalReplicas replicas,
+            HealthMachine health,
             Sagas sagas,
-            StandbyChange standby) {
+            StandbyChange standby,
+            Cession cession) {
+        this.health = health;
+        this.cession = cession;
         this.context = context;
         this.operation = context.operation();
         this.liveness = liveness;
@@ -58,6 +66,8 @@ public final class HandoverPreparation {
         String home = context.definition().home();
         if (!context.isActive()) {
             operation.finish(Answers.wrongAppliance(context, "undo"));
+        } else if (!home.equals(context.self()) && cession.isNeeded()) {
+            cession.begin(home, undo.request().dryRun());
         } else if (!home.equals(context.self())) {
             start(home, undo.request().dryRun());
         } else if (undo.request().acceptLoss() && !undo.request().dryRun()) {
@@ -74,6 +84,8 @@ public final class HandoverPreparation {
     public void move(String to) {
         if (to.equals(context.self())) {
             operation.refuse("there is nothing to move: " + to + " is already serving group " + context.group());
+        } else if (cession.isNeeded() && !context.isActive()) {
+            cession.begin(to, move().orElseThrow().request().dryRun());
         } else if (context.definition().former().isPresent()) {
             refuse(
                     to,
@@ -81,7 +93,8 @@ public final class HandoverPreparation {
                     List.of());
         } else {
             operation.enter(new PreparationState.InspectingMounts());
-            context.emit(new MemberEffect.InspectMounts(operation.get().requestId(), context.definition()));
+            context.emit(
+                    new MemberEffect.InspectMounts(operation.get().requestId(), context.definition(), health.check()));
         }
     }
 
@@ -108,9 +121,17 @@ public final class HandoverPreparation {
             return;
         }
         OperatorRequest.Planned move = move().orElseThrow();
-        List<Reason> reasons = UndoRules.refusing(inspected.findings(), Optional.empty(), false);
+        // A failed volume is cut off from its users.
+        List<String> cutOff = health.failedVolumes().stream()
+                .map(volume -> "volume:" + volume)
+                .toList();
+        List<Reason> reasons = UndoRules.refusing(inspected.findings(), Optional.empty(), false).stream()
+                .filter(reason -> !cutOff.contains(reason.resource()))
+                .toList();
         if (!context.isActive()) {
             operation.finish(Answers.wrongAppliance(context, move.word()));
+        } else if (reasons.isEmpty() && cession.isNeeded()) {
+            cession.begin(move.request().appliance(), move.request().dryRun());
         } else if (!reasons.isEmpty()) {
             refuse(move.request().appliance(), "", reasons);
         } else {
@@ -154,6 +175,10 @@ public final class HandoverPreparation {
 
     private void poll(PreparationState.Resyncing state) {
         String to = state.to();
+        if (cession.isNeeded()) {
+            cession.begin(to, false);
+            return;
+        }
         List<Reason> reasons = objections(to);
         Optional<Beat> beat = liveness.heartbeat(to);
         if (beat.isPresent() && !reasons.isEmpty()) {
@@ -206,12 +231,15 @@ public final class HandoverPreparation {
         }
         Operator by = move().map(OperatorRequest.Planned::by)
                 .orElseGet(() -> undo().orElseThrow().by());
+        context.raise(new Signal.HandingOver());
         operation.run(sagas.reopen(command, new SagaInput.Undo(to, by.user(), by.reason(), move().isPresent())));
     }
 
     /** The member for which this appliance is releasing the group; empty if it is not. */
     public String destination() {
-        if (!context.isActive() || operation.current().flatMap(Operation::saga).isEmpty()) {
+        if (!context.isActive()
+                || operation.current().flatMap(Operation::saga).isEmpty()
+                || operation.isIn(CessionState.class)) {
             return "";
         }
         return move().map(move -> move.request().appliance())

@@ -17,6 +17,7 @@ import sfo.protocol.model.Lease;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Timings;
+import sfo.protocol.model.VolumeKind;
 
 /**
  * Both sides of the lease. An appliance stores that it is bound before it announces so, and no other appliance relies
@@ -201,6 +202,20 @@ public final class LeaseMachine {
 
     private Optional<Lease> longest() {
         return context.journal().definition().flatMap(LeaseRules::longest);
+    }
+
+    /**
+     * Whether the owner of the claim has passed no traffic for this long, as far as this appliance can tell. The voters
+     * confirm that when they grant a claim. DRBD refuses a second primary, so its groups need the owner to be down.
+     */
+    public boolean hasExpired(Duration longer) {
+        String owner = context.claim().appliance();
+        long wait = expiryWait().plus(longer).toNanos();
+        return LeaseRules.binds(context.definition())
+                && LeaseRules.isBound(context.journal())
+                && context.definition().volumes().stream().noneMatch(volume -> volume.kind() instanceof VolumeKind.Drbd)
+                && memory.activeHeardAt().values().stream().allMatch(heard -> context.isPast(heard + wait))
+                && liveness.lastInGroup(owner).stream().allMatch(last -> context.isPast(last.nanos() + wait));
     }
 
     /** Why waiting for the lease would not stop the active appliance. */

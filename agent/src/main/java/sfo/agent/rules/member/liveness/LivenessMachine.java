@@ -214,6 +214,11 @@ public final class LivenessMachine {
         return PeerResponse.last(Stream.concat(lastResponse(peer).stream(), relayed(peer).stream()));
     }
 
+    /** When the peer's agent last took part in this group, here or according to another voter. */
+    public Optional<PeerResponse> lastInGroup(String peer) {
+        return PeerResponse.last(Stream.concat(lastMessage(peer).stream(), relayed(peer).stream()));
+    }
+
     /** When news of the peer last arrived, directly or through a voter, by the monotonic clock. */
     public Optional<Long> lastNewsAt(String peer) {
         return Stream.concat(

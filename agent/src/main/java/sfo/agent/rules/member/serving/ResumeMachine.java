@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.health.Ladder;
 import sfo.agent.rules.member.core.Answers;
 import sfo.agent.rules.member.core.CurrentOperation;
 import sfo.agent.rules.member.core.DecisionContext;
@@ -13,8 +14,10 @@ import sfo.agent.rules.member.core.Dispatch;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.core.Stage;
 import sfo.agent.rules.member.election.Claims;
 import sfo.agent.rules.member.election.ElectionMachine;
+import sfo.agent.rules.member.health.HealthMachine;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.replication.LocalReplicas;
 import sfo.agent.rules.member.replication.ReplicaVote;
@@ -24,10 +27,11 @@ import sfo.agent.rules.saga.SagaState;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests.Operator;
-import sfo.protocol.events.SagaEvent;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.Fault;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Timings;
 
 /**
@@ -52,6 +56,7 @@ public final class ResumeMachine {
     private final LocalReplicas replicas;
     private final ReplicaVote vote;
     private final LeaseMachine lease;
+    private final HealthMachine health;
     private final Claims claims;
     private final ElectionMachine election;
     private final Sagas sagas;
@@ -64,6 +69,7 @@ public final class ResumeMachine {
             LocalReplicas replicas,
             ReplicaVote vote,
             LeaseMachine lease,
+            HealthMachine health,
             Claims claims,
             ElectionMachine election,
             Sagas sagas,
@@ -74,6 +80,7 @@ public final class ResumeMachine {
         this.replicas = replicas;
         this.vote = vote;
         this.lease = lease;
+        this.health = health;
         this.claims = claims;
         this.election = election;
         this.sagas = sagas;
@@ -93,12 +100,22 @@ public final class ResumeMachine {
     public void begin(OperatorRequest.Resume request) {
         if (context.isActive() && vote.isHolding()) {
             releaseWrites(request);
+        } else if (context.ownsClaim() && health.mustNotResume()) {
+            String to = health.healthier().orElseThrow();
+            operation.refuse(
+                    "cannot resume " + context.group()
+                            + ": a disk has failed, and the attempt would outdate the replica on " + to
+                            + ". No changes were made.",
+                    ReasonCode.MIRROR_FAILED.blocks(
+                            Ladder.cause(health.faults()).orElseThrow().text(),
+                            "run: sfo move " + context.group() + " --to " + to));
         } else if (context.isActive()
                 && (!monitor.faults().isEmpty()
+                        || !health.faults().isEmpty()
                         || !request.skip().equals(context.journal().skipped()))) {
             if (!awaitsVote(request)) {
                 operation.enter(
-                        new ResumeState.Stopping(),
+                        new ResumeState.Stopping(suspectVolumes()),
                         sagas.reopen("resume", new SagaInput.Release("stopped for a restart")));
             }
         } else if (context.isActive()) {
@@ -108,6 +125,14 @@ public final class ResumeMachine {
         } else {
             askPeers();
         }
+    }
+
+    /** The volumes whose file systems are checked before they are mounted again. */
+    private List<String> suspectVolumes() {
+        return health.faults().stream()
+                .filter(fault -> fault.kind() == Fault.Kind.ERRORS || fault.kind() == Fault.Kind.DAMAGE)
+                .map(Fault::name)
+                .toList();
     }
 
     private void releaseWrites(OperatorRequest.Resume request) {
@@ -136,12 +161,16 @@ public final class ResumeMachine {
     /** A majority has just confirmed the claim. Resumes if this appliance is idle or awaits that confirmation. */
     public void onConfirmed(String why) {
         Optional<ResumeState.AwaitingConfirmation> awaiting = operation.stage(ResumeState.AwaitingConfirmation.class);
-        boolean due = awaiting.isPresent() || (operation.isEmpty() && context.isPast(memory.retryAt()));
+        // The operator of the move that ceded the group may be waiting here.
+        boolean forwarded = context.claim().isCeded() && operation.isIn(Stage.Forwarded.class);
+        boolean due = awaiting.isPresent() || ((operation.isEmpty() || forwarded) && context.isPast(memory.retryAt()));
         if (!due
                 || context.journal().openOperation().isPresent()
                 || !context.ownsClaim()
                 || context.isActive()
-                || isHeld()) {
+                || isHeld()
+                || health.mustNotResume()
+                || (!vote.mayWriteAlone() && !health.knowsVolumes())) {
             return;
         }
         vote.outdate();
@@ -159,6 +188,8 @@ public final class ResumeMachine {
                             context.self(),
                             GroupRules.offerId(context.claim().tag(), context.self())),
                     Optional.empty());
+        } else if (forwarded) {
+            operation.enter(operation.get().stage(), resumeAsAgent(why));
         } else {
             operation.run(resumeAsAgent(
                     awaiting.map(ResumeState.AwaitingConfirmation::failure).orElse(why)));
@@ -305,7 +336,9 @@ public final class ResumeMachine {
                     operation.request(OperatorRequest.Resume.class).orElseThrow();
             monitor.clearFaults();
             sagas.skip(request.skip());
-            operation.run(resume(request.by()));
+            operation.run(sagas.openResume(
+                    request.by(),
+                    operation.stage(ResumeState.Stopping.class).orElseThrow().suspect()));
         }
         return restarts;
     }
@@ -317,7 +350,7 @@ public final class ResumeMachine {
     }
 
     private String resume(Operator by) {
-        return sagas.openLocal(SagaEvent.Kind.RESUME, by);
+        return sagas.openResume(by, List.of());
     }
 
     /** A failed resume is retried with exponential backoff. */

@@ -1,5 +1,6 @@
 package sfo.agent.rules.member.serving;
 
+import java.util.List;
 import sfo.agent.rules.member.core.Stage;
 
 /** The states of a request that serves the group under a claim that this appliance already owns. */
@@ -16,6 +17,10 @@ public sealed interface ResumeState extends Stage {
     /** After a failed handover, a majority must confirm the claim. */
     record AwaitingConfirmation(String failure) implements ResumeState {}
 
-    /** The resources are being released, to be started again. */
-    record Stopping() implements ResumeState {}
+    /**
+     * The resources are being released, to be started again.
+     *
+     * @param suspect the volumes whose file systems have errors
+     */
+    record Stopping(List<String> suspect) implements ResumeState {}
 }

@@ -9,6 +9,7 @@ import java.util.OptionalLong;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.agent.rules.saga.PlanVariants;
 import sfo.agent.rules.saga.Planner;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.agent.rules.saga.SagaRequest;
@@ -22,6 +23,7 @@ import sfo.protocol.model.Mac;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Plan;
+import sfo.protocol.plan.Resource.RaisedInterface.Fallback;
 
 /** Plans sagas, opens them and reopens them. Each is recorded in the member's journal before it is told (I3). */
 public final class Sagas {
@@ -58,9 +60,10 @@ public final class Sagas {
         for (Volume volume : group.volumes()) {
             mounts.put(volume.name(), context.me().mounts().of(context.group(), volume.name()));
         }
-        return Planner.plan(
+        Plan plan = Planner.plan(
                 new Planner.Input(group, context.self(), from, claim, mounts, targets, liveness.connections(from), mac),
                 skipped);
+        return from.equals(context.self()) ? plan : PlanVariants.withFallback(plan, Fallback.NEIGHBOUR);
     }
 
     /** Stores which resources stay offline. */
@@ -89,6 +92,29 @@ public final class Sagas {
     public String openLocal(SagaEvent.Kind kind, Operator by) {
         return open(new SagaRequest.Open(
                 kind, planLocal(context.definition()), context.claim(), by, Optional.empty(), OptionalLong.empty()));
+    }
+
+    /**
+     * Opens a saga that serves the group again. No other appliance would, so a router that is down does not stop it.
+     *
+     * @param suspect the volumes whose file systems are checked first
+     */
+    public String openResume(Operator by, List<String> suspect) {
+        Plan plan = planLocal(context.definition());
+        if (context.claim().isCeded()) {
+            plan = PlanVariants.resetting(
+                    plan,
+                    context.otherMembers().stream()
+                            .flatMap(member -> liveness.connections(member).stream())
+                            .toList());
+        }
+        return open(new SagaRequest.Open(
+                SagaEvent.Kind.RESUME,
+                PlanVariants.withFallback(PlanVariants.checking(plan, suspect), Fallback.CARRIER),
+                context.claim(),
+                by,
+                Optional.empty(),
+                OptionalLong.empty()));
     }
 
     private String nextId(Claim claim) {

@@ -5,7 +5,9 @@ import java.util.List;
 import java.util.Optional;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.health.HealthMachine;
 import sfo.agent.rules.saga.SagaRequest;
+import sfo.protocol.model.Fault;
 
 /** Periodically checks, on the active appliance, that the group's resources are still in place. */
 public final class ServiceMonitor {
@@ -13,10 +15,12 @@ public final class ServiceMonitor {
     static final Duration FAULTY_INTERVAL = Duration.ofSeconds(5);
 
     private final DecisionContext context;
+    private final HealthMachine health;
     private MonitorMemory memory;
 
-    public ServiceMonitor(DecisionContext context, MonitorMemory memory) {
+    public ServiceMonitor(DecisionContext context, MonitorMemory memory, HealthMachine health) {
         this.context = context;
+        this.health = health;
         this.memory = memory;
     }
 
@@ -31,10 +35,17 @@ public final class ServiceMonitor {
     public void onTick() {
         if (!context.isActive()) {
             clearFaults();
-        } else if (context.operation().isIdle() && context.isPast(memory.probeAt())) {
+        } else if (context.operation().isIdle() && context.isPast(memory.probeAt()) && !isLeftToLadder()) {
             probeIn(HEALTHY_INTERVAL);
             context.tellSaga(context.journal().servingSaga().orElseThrow(), new SagaRequest.Look());
         }
+    }
+
+    /** Nothing above failed storage can be restarted, and a probe of it may hang. */
+    private boolean isLeftToLadder() {
+        return health.isRepairing()
+                || health.faults().stream()
+                        .anyMatch(fault -> fault.isOfStorage() || fault.hangs() || fault.kind() == Fault.Kind.DAMAGE);
     }
 
     /** Probes as soon as no operation is in progress. */

@@ -25,8 +25,9 @@ class DispatchTest {
 
     @Test
     void callsTheHandlerOfTheSubtype() {
-        BiConsumer<List<String>, Signal> table =
-                partial.ignore(Signal.Finishing.class).complete();
+        BiConsumer<List<String>, Signal> table = partial.ignore(Signal.Finishing.class)
+                .ignore(Signal.HandingOver.class)
+                .complete();
         List<String> seen = new ArrayList<>();
 
         table.accept(seen, new Signal.HeartbeatDue());

@@ -78,8 +78,12 @@ class FailoverMachineTest {
     // --- check
 
     @Test
-    void checksActiveApplianceWithoutProvingItDown() {
-        OneMember b = b().wants(new OperatorRequest.Check());
+    void aCheckProbesTheActiveApplianceOnlyIfItIsSilent() {
+        assertThat(b().wants(new OperatorRequest.Check()).effects(MemberEffect.Assess.class))
+                .extracting(MemberEffect.Assess::prove)
+                .containsExactly(true);
+        OneMember b =
+                b().hears(OneMember.serving("a", GROUP, A1).tick().beat("b")).wants(new OperatorRequest.Check());
         assertThat(b.effects())
                 .containsExactly(new MemberEffect.Assess(
                         "w",

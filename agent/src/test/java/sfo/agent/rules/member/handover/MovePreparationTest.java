@@ -98,7 +98,9 @@ public class MovePreparationTest {
     @Test
     void handsOverOnceMountsAreFree() {
         OneMember a = ready().wants(moveTo("b"));
-        assertThat(a.effects()).containsExactly(new MemberEffect.InspectMounts("w", GROUP));
+        assertThat(a.effects())
+                .containsExactly(new MemberEffect.InspectMounts(
+                        "w", GROUP, new MemberEffect.CheckHealth(GROUP, Optional.of("files-1"))));
         a.on(MOUNTS_FREE);
         assertThat(a.events()).containsExactly(new GroupEvent.OperationReopened(6, "files-1", "move", Sample.NOON));
         assertThat(a.told("files-1")).containsExactly(new SagaInput.Undo("b", "root", "typed by hand", true));

@@ -71,7 +71,8 @@ public class LivenessMachineTest {
                         false,
                         "",
                         "",
-                        Optional.of(ReplicaRecord.NONE)));
+                        Optional.of(ReplicaRecord.NONE),
+                        Optional.empty()));
         assertThat(a.beat("c")).isEqualTo(beat);
         assertThat(a.effects(MemberEffect.Send.class)).as("one to each peer").hasSize(2);
 

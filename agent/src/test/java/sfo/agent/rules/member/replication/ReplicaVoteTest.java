@@ -186,6 +186,7 @@ class ReplicaVoteTest {
     void aRebootedApplianceOutdatesTheStandbyBeforeItResumes() {
         replicate("first");
         a.booted("next").restarted().stored(n -> new GroupEvent.Released(n, "rebooted", NOON));
+        a.on(mirror(Role.IDLE, Sync.LOST, Hold.ON, ""));
         tell(a, w);
         tell(w, a);
         assertThat(a.orders()).isEmpty();

@@ -1,0 +1,60 @@
+package sfo.agent.rules.health;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import sfo.protocol.model.Fault;
+import sfo.protocol.model.Health;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
+
+/** Turns health reports and mirror states into the findings of {@code sfo status}. */
+public final class HealthViews {
+    private HealthViews() {}
+
+    /**
+     * The faults of the appliance that owns the claim. It reports those of the kind OTHER under their own codes.
+     *
+     * @param here whether that is the appliance that shows them
+     */
+    public static List<Reason> ofOwner(String owner, Health health, boolean here) {
+        String where = here ? "" : "on " + owner + ", ";
+        String advice = health.command().isEmpty()
+                ? health.advice()
+                : health.advice() + ", " + (here ? "" : "on " + owner + " ") + "run: " + health.command();
+        return health.faults().stream()
+                .filter(fault -> !here || fault.kind() != Fault.Kind.OTHER)
+                .map(fault -> code(fault).warns(where + fault.text(), advice).about(fault.resource()))
+                .toList();
+    }
+
+    private static ReasonCode code(Fault fault) {
+        return switch (fault.kind()) {
+            case ERRORS -> ReasonCode.FILE_SYSTEM_ERRORS;
+            case UNKNOWN -> ReasonCode.CHECK_INCOMPLETE;
+            default -> ReasonCode.NOT_SERVED;
+        };
+    }
+
+    public static List<Reason> ofStandby(String standby, Health health) {
+        return health.faults().stream()
+                .map(fault -> ReasonCode.STANDBY_FAULT
+                        .warns("on " + standby + ", " + fault.text(), "repair this on " + standby)
+                        .about(fault.resource()))
+                .toList();
+    }
+
+    /** @param states by member */
+    public static List<Reason> splitBrainCopies(Map<String, List<MirrorState>> states) {
+        List<Reason> found = new ArrayList<>();
+        new TreeMap<>(states)
+                .forEach((member, mirrors) -> mirrors.forEach(mirror -> mirror.otherCopies()
+                        .splitBrain()
+                        .forEach(copy -> found.add(ReasonCode.SPLIT_BRAIN_COPY.warns(
+                                member + " has a split-brain copy of volume " + mirror.volume() + ": " + copy,
+                                "recover the files that you need as the runbook describes, then delete the copy")))));
+        return found;
+    }
+}

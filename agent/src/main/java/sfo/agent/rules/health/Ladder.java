@@ -1,0 +1,71 @@
+package sfo.agent.rules.health;
+
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import sfo.protocol.model.Fault;
+
+/** The response to a fault of the active appliance: repair it in place, then hand the group over, then stop. */
+public final class Ladder {
+    public static final int MOST_REPAIRS = 3;
+    /** Repairs of one resource count against the limit for this long. */
+    public static final Duration REPAIR_WINDOW = Duration.ofMinutes(5);
+    /** A hang is reported after about 8 s. Nothing is killed until it has lasted this much longer. */
+    public static final Duration HANG_GRACE = Duration.ofSeconds(17);
+    /** A link may flap, and two ports of one switch do not fail at the same instant. */
+    public static final Duration LINK_GRACE = Duration.ofSeconds(3);
+
+    private Ladder() {}
+
+    public enum Rung {
+        WAIT,
+        REPAIR,
+        /** Only if the standby is healthier. Otherwise the same as {@link #STOP}. */
+        HAND_OVER,
+        STOP
+    }
+
+    /**
+     * @param age how long the fault has been reported without a break
+     * @param repairs how often its resource was repaired within {@link #REPAIR_WINDOW}
+     */
+    public static Rung rung(Fault fault, Duration age, int repairs) {
+        Rung rung = switch (fault.kind()) {
+            case DISK, LINK -> Rung.HAND_OVER;
+            case DAEMON, SERVER -> repairs < MOST_REPAIRS ? Rung.REPAIR : Rung.HAND_OVER;
+            // A file system that hangs above working storage is frozen, and cannot be unmounted.
+            case VOLUME -> fault.hangs() ? Rung.STOP : repairs < MOST_REPAIRS ? Rung.REPAIR : Rung.HAND_OVER;
+            case DAMAGE, ERRORS, UNKNOWN, OTHER -> Rung.STOP;
+        };
+        return rung != Rung.STOP && age.compareTo(grace(fault)) < 0 ? Rung.WAIT : rung;
+    }
+
+    private static Duration grace(Fault fault) {
+        if (fault.hangs()) {
+            return HANG_GRACE;
+        }
+        return fault.kind() == Fault.Kind.LINK ? LINK_GRACE : Duration.ZERO;
+    }
+
+    /** The outage to deal with first. A fault of the storage explains those of the servers above it. */
+    public static Optional<Fault> cause(List<Fault> faults) {
+        List<Fault.Kind> order = List.of(
+                Fault.Kind.DAMAGE,
+                Fault.Kind.DISK,
+                Fault.Kind.DAEMON,
+                Fault.Kind.VOLUME,
+                Fault.Kind.SERVER,
+                Fault.Kind.LINK,
+                Fault.Kind.OTHER);
+        return faults.stream().filter(Fault::isOutage).min(Comparator.comparing(fault -> order.indexOf(fault.kind())));
+    }
+
+    /**
+     * Whether the standby's own probes can show that it lacks this fault. Any other fault may follow the group, so it
+     * never sends the group back to where it has just come from.
+     */
+    public static boolean staysBehind(Fault fault) {
+        return fault.kind() == Fault.Kind.DISK || fault.kind() == Fault.Kind.LINK;
+    }
+}

@@ -1,0 +1,5 @@
+/** Decides what follows from a fault that a health probe has found. */
+@NullMarked
+package sfo.agent.rules.health;
+
+import org.jspecify.annotations.NullMarked;

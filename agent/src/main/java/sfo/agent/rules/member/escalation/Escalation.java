@@ -1,0 +1,180 @@
+package sfo.agent.rules.member.escalation;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import sfo.agent.rules.health.Ladder;
+import sfo.agent.rules.health.Ladder.Rung;
+import sfo.agent.rules.member.core.DecisionContext;
+import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.failover.AutomaticFailover;
+import sfo.agent.rules.member.handover.HandoverPreparation;
+import sfo.agent.rules.member.health.HealthMachine;
+import sfo.agent.rules.member.lease.LeaseMachine;
+import sfo.agent.rules.member.lease.LeaseState;
+import sfo.agent.rules.member.replication.ReplicaVote;
+import sfo.agent.rules.member.serving.ServiceMonitor;
+import sfo.agent.rules.saga.SagaRequest;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Requests.Operator;
+import sfo.protocol.model.Fault;
+import sfo.protocol.model.Health;
+
+/** Climbs the {@link Ladder} on the appliance that owns the claim, and reports where it stands. */
+public final class Escalation {
+    private final DecisionContext context;
+    private final HealthMachine health;
+    private final ReplicaVote vote;
+    private final LeaseMachine lease;
+    private final ServiceMonitor monitor;
+    private final HandoverPreparation preparation;
+    private final AutomaticFailover automatic;
+
+    public Escalation(
+            DecisionContext context,
+            HealthMachine health,
+            ReplicaVote vote,
+            LeaseMachine lease,
+            ServiceMonitor monitor,
+            HandoverPreparation preparation,
+            AutomaticFailover automatic) {
+        this.context = context;
+        this.health = health;
+        this.vote = vote;
+        this.lease = lease;
+        this.monitor = monitor;
+        this.preparation = preparation;
+        this.automatic = automatic;
+    }
+
+    /** Called with each result of the probes. */
+    public void onChecked() {
+        if (!context.exists() || !context.ownsClaim() || !context.operation().isIdle() || health.isRepairing()) {
+            return;
+        }
+        Optional<Fault> cause = Ladder.cause(health.faults());
+        if (cause.isEmpty()) {
+            return;
+        }
+        Fault fault = cause.get();
+        if (health.rung(fault) == Rung.REPAIR && context.isActive()) {
+            repair(fault);
+        } else {
+            handoverFor().ifPresent(to -> handOver(fault, to));
+        }
+    }
+
+    private void repair(Fault fault) {
+        int attempt = health.repairs(fault) + 1;
+        context.warn("group " + context.group() + ": repair " + attempt + " of " + Ladder.MOST_REPAIRS + ": "
+                + fault.text());
+        health.onRepairing(fault);
+        context.tellSaga(context.journal().servingSaga().orElseThrow(), new SagaRequest.Repair(fault, attempt));
+    }
+
+    /** The member to which the group goes by itself now. */
+    private Optional<String> handoverFor() {
+        return Ladder.cause(health.faults())
+                .filter(fault -> health.rung(fault) == Rung.HAND_OVER && (context.isActive() || fault.isOfStorage()))
+                .flatMap(fault -> health.healthier().filter(to -> automatic.mayHandOver(Ladder.staysBehind(fault))));
+    }
+
+    private void handOver(Fault fault, String to) {
+        if (!context.now().storable()) {
+            context.emit(new MemberEffect.MakeRoom());
+            return;
+        }
+        context.warn("automatic handover of group " + context.group() + " to " + to + ": " + fault.text());
+        context.operation()
+                .start(
+                        context.newId(),
+                        new OperatorRequest.Planned(
+                                new Requests.Planned(context.group(), Requests.Planned.Kind.MOVE, to, false),
+                                new Operator(0, AutomaticFailover.OPERATOR, fault.text())));
+        preparation.move(to);
+    }
+
+    /** A handover needs the journal. Without it, this appliance stops its heartbeats, so that its lease expires. */
+    public boolean isWithdrawing() {
+        return !context.now().storable()
+                && context.isActive()
+                && lease.isBound()
+                && !health.failedVolumes().isEmpty()
+                && handoverFor().isPresent();
+    }
+
+    /** Empty until the probes have answered. */
+    public Optional<Health> report() {
+        if (!context.exists() || (!health.isKnown() && health.faults().isEmpty())) {
+            return Optional.empty();
+        }
+        List<Fault> faults =
+                Stream.concat(health.faults().stream(), otherOutages()).toList();
+        boolean served = context.isActive()
+                && context.journal().openOperation().isEmpty()
+                && faults.stream().allMatch(fault -> fault.kind() == Fault.Kind.ERRORS);
+        Advice advice = context.ownsClaim() && !faults.isEmpty() ? advice(faults) : new Advice("", "");
+        return Optional.of(new Health(served, faults, advice.text, advice.command));
+    }
+
+    private Stream<Fault> otherOutages() {
+        if (!context.isActive()) {
+            return Stream.empty();
+        }
+        List<Fault> found = new ArrayList<>();
+        if (lease.state() == LeaseState.EXPIRED) {
+            found.add(Fault.Kind.OTHER.fails("lease", "the lease has expired"));
+        }
+        if (vote.isHolding()) {
+            found.add(Fault.Kind.OTHER.hangs("writes", "writes are held for the replica vote"));
+        }
+        if (!monitor.faults().isEmpty() || !context.journal().skipped().isEmpty()) {
+            found.add(Fault.Kind.OTHER.fails("resources", "some resources are not running"));
+        }
+        return found.stream();
+    }
+
+    private record Advice(String text, String command) {}
+
+    /** A command is named only where the rules that admit it would do so now. */
+    private Advice advice(List<Fault> faults) {
+        String group = context.group();
+        Advice details = new Advice("for details", "sfo status " + group);
+        Optional<Fault> cause = Ladder.cause(faults);
+        if (!context.operation().isIdle()) {
+            return new Advice("an operation is in progress", "");
+        }
+        if (cause.isEmpty() && faults.stream().noneMatch(fault -> fault.kind() == Fault.Kind.ERRORS)) {
+            return details;
+        }
+        if (cause.isEmpty() || cause.get().kind() == Fault.Kind.DAMAGE) {
+            return resume("to pause clients, and check and repair the file system");
+        }
+        Fault fault = cause.get();
+        Rung rung = health.rung(fault);
+        if (fault.kind() == Fault.Kind.OTHER) {
+            return details;
+        }
+        if (health.isRepairing() || rung == Rung.REPAIR || (rung == Rung.WAIT && !Ladder.staysBehind(fault))) {
+            return new Advice("the agent is repairing this", "");
+        }
+        if (rung == Rung.STOP) {
+            return new Advice("check the disk and the mirror; a frozen file system needs fsfreeze --unfreeze", "");
+        }
+        Optional<String> to = health.healthier().filter(any -> context.isActive() || fault.isOfStorage());
+        if (to.isPresent()) {
+            return new Advice("to serve the group from " + to.get(), "sfo move " + group + " --to " + to.get());
+        }
+        return fault.kind() == Fault.Kind.LINK || !context.isActive()
+                ? new Advice("no standby can take over now; repair this, and service resumes automatically", "")
+                : resume("no standby can take over now; after repairing this");
+    }
+
+    private Advice resume(String purpose) {
+        return context.now().storable() && !health.mustNotResume()
+                ? new Advice(purpose, "sfo resume " + context.group())
+                : new Advice("repair this appliance's disks", "");
+    }
+}

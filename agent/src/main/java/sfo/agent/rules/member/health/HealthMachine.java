@@ -1,0 +1,246 @@
+package sfo.agent.rules.member.health;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import sfo.agent.rules.definition.SkipRules;
+import sfo.agent.rules.group.GroupRules.Standing;
+import sfo.agent.rules.health.CessionRules;
+import sfo.agent.rules.health.Ladder;
+import sfo.agent.rules.member.core.DecisionContext;
+import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.core.Signal;
+import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.agent.rules.member.replication.LocalReplicas;
+import sfo.agent.rules.readiness.MaintenanceRules;
+import sfo.agent.rules.readiness.MoveRules;
+import sfo.agent.rules.readiness.UndoRules;
+import sfo.protocol.model.Fault;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.ReplicaRecord;
+import sfo.protocol.model.VolumeKind;
+import sfo.protocol.peer.GroupMessage.Beat;
+
+/** Asks for the health probes, remembers their results, and tells the other machines whether a standby is healthier. */
+public final class HealthMachine {
+    private final DecisionContext context;
+    private final LivenessMachine liveness;
+    private final LocalReplicas replicas;
+    private HealthMemory memory;
+
+    public HealthMachine(
+            DecisionContext context, HealthMemory memory, LivenessMachine liveness, LocalReplicas replicas) {
+        this.context = context;
+        this.memory = memory;
+        this.liveness = liveness;
+        this.replicas = replicas;
+    }
+
+    public HealthMemory memory() {
+        return memory;
+    }
+
+    // The probes
+
+    public void onTick() {
+        boolean changing = context.journal().openOperation().isPresent()
+                || context.operation().request(OperatorRequest.Change.class).isPresent();
+        if (context.exists() && !context.isWitness() && !changing && !isRepairing()) {
+            context.emit(check());
+        }
+    }
+
+    public MemberEffect.CheckHealth check() {
+        return new MemberEffect.CheckHealth(
+                SkipRules.without(context.definition(), context.journal().skipped()), term());
+    }
+
+    private Optional<String> term() {
+        return context.journal().servingSaga().filter(saga -> context.isActive());
+    }
+
+    private HealthMemory current() {
+        return memory.term().equals(term()) ? memory : HealthMemory.EMPTY;
+    }
+
+    public void onChecked(Input.HealthChecked checked) {
+        if (!checked.term().equals(term()) || isRepairing()) {
+            return;
+        }
+        HealthMemory before = current();
+        Map<String, Long> seenAt = new HashMap<>();
+        for (Fault fault : checked.faults()) {
+            // A link that the standby has lost too must be back there for the whole grace period.
+            boolean shared =
+                    fault.kind() == Fault.Kind.LINK && destination().stream().anyMatch(this::isSick);
+            long now = context.now().nanos();
+            seenAt.put(fault.resource(), shared ? now : before.seenAt().getOrDefault(fault.resource(), now));
+        }
+        memory = new HealthMemory(term(), Optional.of(checked.faults()), Map.copyOf(seenAt), before.repairs(), false);
+        if (!checked.faults().equals(before.faults().orElse(List.of()))) {
+            context.warn("group " + context.group() + ": "
+                    + (checked.faults().isEmpty()
+                            ? "the health probes pass again"
+                            : checked.faults().stream().map(Fault::text).collect(Collectors.joining("; "))));
+            context.raise(new Signal.HeartbeatDue());
+        }
+    }
+
+    public boolean isKnown() {
+        return current().faults().isPresent();
+    }
+
+    /** An owner that serves nothing writes no probe, so the state of its volumes shows whether their disks work. */
+    public List<Fault> faults() {
+        List<Fault> found = current().faults().orElse(List.of());
+        if (!context.exists() || context.standing() != Standing.UNCONFIRMED) {
+            return found;
+        }
+        Stream<Fault> unusable = replicas.replicated()
+                .filter(state -> state.sync() == Sync.FAILED && state.role() != Role.PRIMARY && isBuiltIn(state))
+                .filter(state -> found.stream().noneMatch(fault -> fault.name().equals(state.volume())))
+                .map(state -> Fault.Kind.DISK.fails(
+                        state.volume(), "the disk of volume " + state.volume() + " is not usable: " + state.detail()));
+        return Stream.concat(found.stream(), unusable).toList();
+    }
+
+    private boolean isBuiltIn(MirrorState state) {
+        return context.definition().volume(state.volume()).orElseThrow().kind() instanceof VolumeKind.BuiltIn;
+    }
+
+    public Ladder.Rung rung(Fault fault) {
+        long now = context.now().nanos();
+        Duration age = Duration.ofNanos(now - current().seenAt().getOrDefault(fault.resource(), now));
+        return Ladder.rung(fault, age, repairs(fault));
+    }
+
+    // Repairs
+
+    public int repairs(Fault fault) {
+        return (int) recentRepairs()
+                .filter(repair -> repair.resource().equals(fault.resource()))
+                .count();
+    }
+
+    private Stream<HealthMemory.Repair> recentRepairs() {
+        return current().repairs().stream()
+                .filter(repair -> !context.isPast(repair.at() + Ladder.REPAIR_WINDOW.toNanos()));
+    }
+
+    public boolean isRepairing() {
+        return current().repairing();
+    }
+
+    public void onRepairing(Fault fault) {
+        var repair = new HealthMemory.Repair(fault.resource(), context.now().nanos());
+        memory = new HealthMemory(
+                term(),
+                current().faults(),
+                Map.of(),
+                Stream.concat(recentRepairs(), Stream.of(repair)).toList(),
+                true);
+    }
+
+    /** The faults stay reported until the next probe, but nothing more is done about them before it. */
+    public void onRepaired(Input.Repaired repaired) {
+        if (term().equals(Optional.of(repaired.saga())) && isRepairing()) {
+            if (!repaired.error().isEmpty()) {
+                context.warn("group " + context.group() + ": the repair failed: " + repaired.error());
+            }
+            memory = new HealthMemory(term(), memory.faults(), Map.of(), memory.repairs(), false);
+            onTick();
+        }
+    }
+
+    // The standby
+
+    /** The volumes that a handover must do without. */
+    public Set<String> failedVolumes() {
+        return faults().stream().filter(Fault::isOfStorage).map(Fault::name).collect(Collectors.toSet());
+    }
+
+    /** Whether a resume would fail, and make the only complete copy count as outdated on the way. */
+    public boolean mustNotResume() {
+        return faults().stream().anyMatch(fault -> fault.kind() == Fault.Kind.DISK)
+                && healthier().isPresent();
+    }
+
+    /** False until the states of the volumes have been read, after a start. */
+    public boolean knowsVolumes() {
+        return replicas.replicated().count()
+                >= context.definition().mirroredVolumes().size();
+    }
+
+    /** The member that could receive the group now, without loss, and reports no fault of its own. */
+    public Optional<String> healthier() {
+        return destination().filter(to -> !isSick(to) && objections(to).isEmpty());
+    }
+
+    private Optional<String> destination() {
+        GroupDefinition group = context.definition();
+        if (!group.mirroredVolumes().isEmpty()) {
+            return group.standbyOf(context.self());
+        }
+        return MaintenanceRules.destinations(group, context.self()).stream()
+                .filter(member -> liveness.heartbeat(member).isPresent())
+                .min(Comparator.comparing(this::isSick));
+    }
+
+    private boolean isSick(String member) {
+        return liveness.heartbeat(member)
+                .flatMap(Beat::health)
+                .filter(health -> !health.faults().isEmpty())
+                .isPresent();
+    }
+
+    /** Why the group cannot be given to this member at once. */
+    public List<Reason> objections(String to) {
+        GroupDefinition group = context.definition();
+        Optional<Beat> beat = liveness.heartbeat(to);
+        List<Reason> reasons = new ArrayList<>(MaintenanceRules.barred(group, to));
+        reasons.addAll(MoveRules.mayReceive(to, beat, context.group()));
+        if (group.former().isPresent()) {
+            reasons.add(ReasonCode.TERMS_CHANGE.blocks(
+                    "the group's quorum settings are being changed", "to check the voters, run: sfo members"));
+        }
+        beat.flatMap(this::missingWrites).ifPresent(reasons::add);
+        return UndoRules.refusing(reasons, Optional.empty(), false);
+    }
+
+    /** Why the heartbeat's sender may lack a write that this appliance has acknowledged. */
+    public Optional<Reason> missingWrites(Beat standby) {
+        GroupDefinition group = context.definition();
+        if (group.mirroredVolumes().isEmpty()) {
+            return Optional.empty();
+        }
+        boolean isStandby = group.standbyOf(context.self()).equals(Optional.of(standby.from()));
+        // A volume that has recorded a handover offer would refuse a ceded claim of the same generation.
+        if (!isStandby || replicas.highestGeneration() > context.claim().generation()) {
+            return Optional.of(CessionRules.behind(
+                    context.group(), group.mirroredVolumes().get(0).name(), standby.from()));
+        }
+        ReplicaRecord record = context.journal().replicas();
+        return CessionRules.against(
+                group,
+                replicas.states(),
+                failedVolumes(),
+                standby,
+                record.names(standby.from())
+                        && record.claim().equals(context.claim())
+                        && !context.journal().abstains());
+    }
+}

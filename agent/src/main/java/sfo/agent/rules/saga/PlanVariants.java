@@ -1,0 +1,67 @@
+package sfo.agent.rules.saga;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import sfo.protocol.plan.Plan;
+import sfo.protocol.plan.Resource;
+import sfo.protocol.plan.Resource.RaisedInterface.Fallback;
+import sfo.protocol.plan.Step;
+
+/** Changes to a plan that depend on why it runs. */
+public final class PlanVariants {
+    private PlanVariants() {}
+
+    /** The plan for a group that is served although its router is down. */
+    public static Plan withFallback(Plan plan, Fallback fallback) {
+        return changed(
+                plan,
+                resource -> resource instanceof Resource.RaisedInterface link
+                        ? new Resource.RaisedInterface(
+                                link.group(), link.definition(), link.appliance(), Optional.of(fallback))
+                        : resource);
+    }
+
+    /** The plan for an operator who accepts the loss of writes. */
+    public static Plan acceptingLoss(Plan plan) {
+        return changed(
+                plan,
+                resource ->
+                        resource instanceof Resource.PrimaryVolume primary ? primary.withLossAccepted(true) : resource);
+    }
+
+    /** The plan that resets these client connections when it opens. */
+    public static Plan resetting(Plan plan, List<String> connections) {
+        return changed(
+                plan,
+                resource -> resource instanceof Resource.OpenInterface open
+                        ? new Resource.OpenInterface(open.group(), open.definition(), open.appliance(), connections)
+                        : resource);
+    }
+
+    private static Plan changed(Plan plan, UnaryOperator<Resource> change) {
+        return with(plan, plan.steps().stream().map(step -> copy(step, change.apply(step.resource()), step.after())));
+    }
+
+    /** The plan that checks and repairs the file systems of these volumes before it mounts them. */
+    public static Plan checking(Plan plan, List<String> volumes) {
+        return with(plan, plan.steps().stream().flatMap(step -> {
+            if (!(step.resource() instanceof Resource.MountedVolume mount)
+                    || !volumes.contains(mount.volume().name())
+                    || mount.volume().bySnapshots()) {
+                return Stream.of(step);
+            }
+            Step check = Planner.check(mount.group(), mount.volume(), step.after());
+            return Stream.of(check, copy(step, mount, List.of(check.id())));
+        }));
+    }
+
+    private static Step copy(Step step, Resource resource, List<String> after) {
+        return new Step(step.id(), step.phase(), resource, after, step.limitMillis(), step.essential());
+    }
+
+    private static Plan with(Plan plan, Stream<Step> steps) {
+        return new Plan(plan.group(), plan.appliance(), plan.from(), steps.toList());
+    }
+}

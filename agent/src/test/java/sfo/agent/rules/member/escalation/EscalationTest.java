@@ -1,0 +1,175 @@
+package sfo.agent.rules.member.escalation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static sfo.agent.rules.member.Voting.A1;
+import static sfo.agent.rules.member.Voting.NOON;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import sfo.agent.rules.health.Ladder;
+import sfo.agent.rules.member.MemberStatus;
+import sfo.agent.rules.member.OneMember;
+import sfo.agent.rules.member.Voting;
+import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.core.Moment;
+import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.saga.SagaInput;
+import sfo.agent.rules.saga.SagaRequest;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.events.SagaEvent;
+import sfo.protocol.events.SagaEvent.Outcome;
+import sfo.protocol.model.AutoFailover;
+import sfo.protocol.model.Fault;
+import sfo.protocol.model.Fault.Kind;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Health;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.OtherCopies;
+
+/** Members a and b and witness w exchange their real heartbeats, and the probes of a find faults. */
+class EscalationTest {
+    private static final GroupDefinition MANUAL = Voting.group(Voting.witness(5));
+    private static final Fault DISK = Kind.DISK.fails("tank", "dead");
+    private static final Fault SERVER = Kind.SERVER.fails("smb", "gone");
+    private static final Fault LINK = Kind.LINK.fails("fo0", "down");
+
+    private OneMember a;
+    private OneMember b;
+    private OneMember w;
+
+    @BeforeEach
+    void withAutomaticFailover() {
+        start(MANUAL.withAutoFailover(Optional.of(AutoFailover.on(NOON))));
+    }
+
+    private void start(GroupDefinition group) {
+        a = OneMember.serving("a", group, A1).on(mirror(Role.PRIMARY, Sync.REPLICATING, false));
+        b = OneMember.of("b", group, A1).on(mirror(Role.SECONDARY, Sync.REPLICATING, false));
+        w = OneMember.of("w", group, A1);
+        find(b);
+        exchange();
+    }
+
+    private static Input mirror(Role role, Sync sync, boolean peerComplete) {
+        String volume = MANUAL.volumes().get(0).name();
+        return new Input.Mirrors(
+                List.of(new MirrorState("files", volume, role, A1, sync, Optional.of(NOON), 0, "link", "")
+                        .withCopies(new OtherCopies(peerComplete, false, List.of()))));
+    }
+
+    private void exchange() {
+        for (int round = 0; round < 2; round++) {
+            for (OneMember voter : List.of(b, w)) {
+                voter.hears(a.on(new Input.Tick()).beat(voter.me.self()));
+                a.hears(voter.on(new Input.Tick()).beat("a"));
+            }
+        }
+    }
+
+    private static void find(OneMember member, Fault... faults) {
+        member.on(new Input.HealthChecked(member.state.servingSaga(), List.of(faults)));
+    }
+
+    private boolean handsOver() {
+        return !a.effects(MemberEffect.InspectMounts.class).isEmpty();
+    }
+
+    private Health health() {
+        Moment now = new Moment(a.wall(), a.millis * 1_000_000, "id", Map.of(), true);
+        return MemberStatus.health(a.me, a.state, a.memory, now).get("a");
+    }
+
+    private void release() {
+        String saga = a.state.servingSaga().orElseThrow();
+        a.on(new Input.MountsInspected(
+                a.effects(MemberEffect.InspectMounts.class).get(0).requestId(), List.of()));
+        assertThat(a.told(saga)).singleElement().isInstanceOf(SagaInput.Release.class);
+        a.ended(saga, SagaEvent.Kind.START, "a", Outcome.UNDONE, "released");
+    }
+
+    private void exhaustRepairs() {
+        for (int attempt = 1; attempt <= Ladder.MOST_REPAIRS; attempt++) {
+            find(a, SERVER);
+            assertThat(a.orders())
+                    .extracting(MemberEffect.Saga::order)
+                    .containsExactly(new SagaRequest.Repair(SERVER, attempt));
+            a.on(new Input.Repaired(a.state.servingSaga().orElseThrow(), "no"));
+        }
+        find(a, SERVER);
+    }
+
+    @Test
+    void cedesTheGroupOnlyAfterTheStoppedVolumeVouchesForTheReplica() {
+        find(a, DISK);
+        release();
+        exchange();
+        assertThat(a.state.claim()).isEqualTo(A1);
+
+        a.on(mirror(Role.IDLE, Sync.FAILED, true));
+        assertThat(a.state.claim().appliance()).isEqualTo("b");
+        assertThat(a.state.claim().generation()).isEqualTo(A1.generation() + 1);
+    }
+
+    @Test
+    void keepsTheClaimIfTheVolumeWasStandaloneInTheEnd() {
+        find(a, DISK);
+        release();
+        a.on(mirror(Role.IDLE, Sync.SOLO, false));
+        exchange();
+        assertThat(a.state.claim()).isEqualTo(A1);
+    }
+
+    @Test
+    void suggestsAMoveWithoutAutomaticFailoverAndRefusesAResume() {
+        start(MANUAL);
+        find(a, DISK);
+        assertThat(handsOver()).isFalse();
+        assertThat(health().command()).isEqualTo("sfo move files --to b");
+        assertThat(health().served()).isFalse();
+        assertThat(a.wants(new OperatorRequest.Resume(OneMember.ROOT)).answer().exit())
+                .isEqualTo(ExitCode.REFUSED);
+    }
+
+    @Test
+    void neitherHandsOverNorSuggestsItWhileTheReplicaIsBehind() {
+        a.on(mirror(Role.PRIMARY, Sync.SOLO, false));
+        find(a, DISK);
+        assertThat(handsOver()).isFalse();
+        assertThat(health().command()).isEqualTo("sfo resume files");
+    }
+
+    @Test
+    void givesALinkThatWasDownOnBothMembersTheWholeGracePeriod() {
+        find(b, LINK);
+        exchange();
+        find(a, LINK);
+        find(a.at(2_000), LINK);
+        find(b);
+        exchange();
+        find(a.at(4_000), LINK);
+        assertThat(handsOver()).isFalse();
+        find(a.at(5_000), LINK);
+        assertThat(handsOver()).isTrue();
+    }
+
+    @Test
+    void handsOverAfterTheLastRepairOfAServer() {
+        exhaustRepairs();
+        assertThat(handsOver()).isTrue();
+    }
+
+    @Test
+    void doesNotSendTheGroupBackForAFaultThatMayHaveFollowedIt() {
+        start(MANUAL.withAutoFailover(Optional.of(new AutoFailover(NOON, Optional.of(NOON), false))));
+        exhaustRepairs();
+        assertThat(handsOver()).isFalse();
+        find(a, DISK);
+        assertThat(handsOver()).isTrue();
+    }
+}
