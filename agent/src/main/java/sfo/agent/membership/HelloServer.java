@@ -38,8 +38,6 @@ public final class HelloServer implements AutoCloseable {
     /** The other threads stay free for hellos: a busy agent must never look dead. */
     private static final int REQUEST_THREADS = 4;
 
-    private static final int MAX_REQUEST_BYTES = 64 << 10;
-
     static {
         HttpLimits.apply();
     }
@@ -118,7 +116,7 @@ public final class HelloServer implements AutoCloseable {
     private static void answer(HttpsExchange exchange, PeerEndpoint<?> endpoint) throws IOException {
         String caller =
                 Tls.commonName((X509Certificate) exchange.getSSLSession().getPeerCertificates()[0]);
-        String request = new String(exchange.getRequestBody().readNBytes(MAX_REQUEST_BYTES), StandardCharsets.UTF_8);
+        String request = new String(exchange.getRequestBody().readNBytes(endpoint.maxBytes()), StandardCharsets.UTF_8);
         Supplier<Object> work;
         try {
             work = endpoint.prepare(caller, request);

@@ -10,7 +10,12 @@ import sfo.protocol.json.Json;
  *
  * @param handler is given the name in the caller's certificate and the request. It may block for some seconds.
  */
-public record PeerEndpoint<Q>(String path, Class<Q> request, BiFunction<String, Q, Object> handler) {
+public record PeerEndpoint<Q>(String path, Class<Q> request, BiFunction<String, Q, Object> handler, int maxBytes) {
+    /** For small requests. */
+    public PeerEndpoint(String path, Class<Q> request, BiFunction<String, Q, Object> handler) {
+        this(path, request, handler, 64 << 10);
+    }
+
     /** The peer's release does not have the endpoint. */
     public static final class Unknown extends IOException {
         private static final long serialVersionUID = 1L;
