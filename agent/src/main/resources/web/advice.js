@@ -1,11 +1,12 @@
-// Decides what to tell the operator about a group, and which command comes next. An agent knows only its own side:
-// a standby never claims that clients are served. No command here accepts data loss or overrides a check.
+// Decides what to tell the operator about a group, and which command comes next. A standby repeats what the active
+// appliance reports about its clients. No command here accepts data loss or overrides a check.
 
 import { isOperating, reasonsOf } from './model.js';
 import { replicaHolders } from './protection.js';
 import { isReplicating } from './replication.js';
 
 const OUTAGES = ['NOT-SERVED', 'RESOURCE-OFFLINE'];
+const NO_OUTAGE = ['ERRORS', 'UNKNOWN', 'OTHER'];
 
 /** Returns {tone, headline, detail, next}, where next is {purpose, on, command} or absent. */
 export function adviceFor(group, cluster) {
@@ -16,6 +17,7 @@ export function adviceFor(group, cluster) {
       next('To see what happened', self, `sfo history ${name} -v`));
   }
   if (isOperating(group)) return duringOperation(group, self);
+  if (group.health?.faults.some(fault => !NO_OUTAGE.includes(fault.kind)) && !cluster.isDown(active)) return onFault(group);
   if (!active || (active === self && !group.servedHere)) {
     return advice('critical', `Group ${name} is not served${active ? ` by ${self}` : ''}`,
       active ? `Appliance ${self} owns the group but has not started it.` : `Appliance ${self} knows of no active appliance.`,
@@ -39,9 +41,22 @@ function duringOperation({ name, state, operation }, self) {
   return advice('busy', headline, 'Clients are interrupted until the operation ends.');
 }
 
-function onBystander(role, { name, active, definition }, { self, isDown }) {
+function onFault({ name, active, health }) {
+  const purpose = health.advice.charAt(0).toUpperCase() + health.advice.slice(1);
+  return advice('critical', `Some or all resources of ${name} are unavailable`,
+    `On ${active}, ${health.faults.map(fault => fault.text).join('; ')}.${health.command ? '' : ` ${purpose}.`}`,
+    health.command ? next(purpose, active, health.command) : undefined);
+}
+
+function reported({ active, health }) {
+  if (!health) return `The active appliance, ${active}, has not reported whether clients are served.`;
+  return health.served ? `Appliance ${active} reports that clients are served.` : `Appliance ${active} does not serve all resources.`;
+}
+
+function onBystander(role, group, { self, isDown }) {
+  const { name, active, definition } = group;
   if (!isDown(active)) {
-    return advice('neutral', `Appliance ${self} is a ${role} of ${name}`, `Only the active appliance, ${active}, can report whether clients are served.`);
+    return advice('neutral', `Appliance ${self} is a ${role} of ${name}`, reported(group));
   }
   const standby = replicaHolders(definition).find(member => member !== active && !isDown(member));
   return advice('critical', `Appliance ${active} is not responding`, `Clients of group ${name} may be without service. A ${role} cannot take over.`,
@@ -57,6 +72,9 @@ function onStandby(group, { self, isDown }) {
   if (isDown(active)) {
     const down = (verdict, step) => advice('critical', `Appliance ${active} is not responding`,
       `Clients of group ${name} may be without service. ${verdict}`, step);
+    if (reasons.some(reason => reason.code === 'PEER-ALIVE')) {
+      return down('It still answers probes, so only its agent may be stopped.', next('To start the agent', active, 'systemctl restart sfo-agent'));
+    }
     if (blocked) return down(`A failover to ${self} would be refused; see the reasons below.`, check);
     if (!readiness) return down(`Whether ${self} can take over is not known yet.`, check);
     if (lossy.length > 0) {
@@ -65,7 +83,7 @@ function onStandby(group, { self, isDown }) {
     }
     return down(`Appliance ${self} is ready to take over, with no known data loss.`, next('To fail over', self, `sfo failover ${name}`));
   }
-  const detail = `Only the active appliance, ${active}, can report whether clients are served.`;
+  const detail = reported(group);
   if (blocked) return advice('warning', `Appliance ${self} cannot take over ${name}`, detail, check);
   if (!readiness) return advice('neutral', `Appliance ${self} is a standby for ${name}`, detail, check);
   if (lossy.some(reason => reason.code !== 'BY-SNAPSHOTS')) {

@@ -24,6 +24,7 @@ import sfo.agent.membership.HelloClient;
 import sfo.agent.membership.HelloServer;
 import sfo.agent.membership.HelloWatch;
 import sfo.agent.membership.Membership;
+import sfo.agent.membership.PeerEndpoint;
 import sfo.agent.membership.PeerMessenger;
 import sfo.agent.membership.PeerRegistry;
 import sfo.agent.runtime.AgentContext;
@@ -50,6 +51,7 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
     private final HelloClient helloClient;
     private final HelloWatch hellos;
     private final HelloServer helloServer;
+    private final Optional<HelloServer> storageServer;
     private final PeerMessenger peers;
     private final ActorSystems systems;
     private volatile @Nullable ActorRef<Membership.Command> membership;
@@ -96,8 +98,26 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
         } catch (IOException e) {
             throw cannotListen(at.host(), at.helloPort(), e);
         }
+        storageServer = listenOnStorageNetwork(tls);
         helloClient = new HelloClient(tls);
         hellos = new HelloWatch(settings.peers(), helloClient);
+    }
+
+    /** The agent works without this second path, so a storage network that is down does not keep it from starting. */
+    private Optional<HelloServer> listenOnStorageNetwork(SSLContext tls) {
+        if (settings.mirrorAddress().equals(settings.endpoint().host())) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(HelloServer.start(
+                    settings.mirrorAddress(), settings.endpoint().helloPort(), tls, this::self));
+        } catch (IOException e) {
+            log.warn(
+                    "cannot listen on {}, so peers cannot reach this agent over the storage network: {}",
+                    settings.mirrorAddress(),
+                    e.getMessage());
+            return Optional.empty();
+        }
     }
 
     private void open() {
@@ -110,8 +130,10 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
         hellos.start();
         try {
             parts.forEach(part -> part.open(this));
-            helloServer.serve(
-                    parts.stream().flatMap(part -> part.endpoints().stream()).toList());
+            List<PeerEndpoint<?>> endpoints =
+                    parts.stream().flatMap(part -> part.endpoints().stream()).toList();
+            helloServer.serve(endpoints);
+            storageServer.ifPresent(server -> server.serve(endpoints));
             systems.start();
         } catch (RuntimeException e) {
             close();
@@ -190,6 +212,7 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
         reversed.forEach(Agent::closed);
         hellos.close();
         helloServer.close();
+        storageServer.ifPresent(HelloServer::close);
         systems.close();
         data.close();
     }
@@ -231,6 +254,11 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
     @Override
     public Optional<String> diskFault() {
         return data.fault();
+    }
+
+    @Override
+    public CompletionStage<Void> makeRoom() {
+        return data.makeRoom();
     }
 
     @Override

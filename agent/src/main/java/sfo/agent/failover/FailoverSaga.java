@@ -67,6 +67,8 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
 
     private record Mended(List<String> broken) implements Command {}
 
+    private record RepairEnded(String error) implements Command {}
+
     private record RevertNow(Step step) implements Command {}
 
     /** What its parent is told. */
@@ -85,6 +87,9 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
 
         /** What is wrong with what is served, for people. */
         record Looked(String saga, List<String> broken) implements Told {}
+
+        /** @param error empty if every step succeeded */
+        record Repaired(String saga, String error) implements Told {}
 
         record Ended(String saga, SagaState state) implements Told {}
 
@@ -107,6 +112,7 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
     private volatile boolean goesBack;
 
     private boolean looking;
+    private boolean repairing;
     private List<Step> missing = List.of();
 
     /** Whether this actor has read its journal already: it does so again only because the journal failed. */
@@ -186,6 +192,10 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
                 missing = List.of(); // A later failure must again be seen twice before it is repaired.
             }
             return looked(mended.broken());
+        } else if (command instanceof RepairEnded ended) {
+            repairing = false;
+            parent.tell(new Told.Repaired(saga, ended.error()));
+            return Effect().none().thenUnstashAll();
         } else if (command instanceof RevertNow now) {
             revert(state, now.step());
         } else if (command instanceof Show show) {
@@ -211,6 +221,8 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
             WarmUp.start(runner, SerializationExtension.get(context.getSystem()), prepare);
         } else if (order instanceof Look) {
             look(state);
+        } else if (order instanceof SagaRequest.Repair repair) {
+            repair(state, repair);
         } else if (order instanceof Adjust adjust) {
             asked = Optional.of(adjust);
             prepareAdjust(state, adjust.plan());
@@ -230,7 +242,7 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
     private boolean waits(SagaState state, SagaRequest order) {
         boolean changes = state.adjusting().isPresent();
         return (order instanceof Look && looking)
-                || (order instanceof Adjust && (looking || changes || asked.isPresent()))
+                || (order instanceof Adjust && (looking || repairing || changes || asked.isPresent()))
                 || (reverses(order) && changes);
     }
 
@@ -243,10 +255,27 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
                 .thenUnstashAll();
     }
 
+    private boolean serves(SagaState state) {
+        return state.ended().isPresent() && !state.back() && state.adjusting().isEmpty() && !goesBack;
+    }
+
+    private String whyNotRepair() {
+        return goesBack ? "the group is no longer active on this appliance" : "";
+    }
+
+    private void repair(SagaState state, SagaRequest.Repair request) {
+        if (!serves(state) || repairing) {
+            parent.tell(new Told.Repaired(saga, "another operation is in progress"));
+            return;
+        }
+        repairing = true;
+        context.pipeToSelf(
+                FaultRepair.run(runner, saga, state.plan(), request, this::whyNotRepair),
+                (error, e) -> new RepairEnded(e == null ? error : cause(e)));
+    }
+
     private void look(SagaState state) {
-        boolean serves =
-                state.ended().isPresent() && !state.back() && state.adjusting().isEmpty();
-        if (!serves || looking || goesBack) {
+        if (!serves(state) || looking || repairing) {
             return;
         }
         looking = true;
@@ -261,13 +290,12 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
     private Effect<SagaEvent, SagaState> lookedAt(SagaState state, ResourceProbe.Seen seen) {
         List<Step> mend = RepairRules.inRepairOrder(RepairRules.toMend(seen.missing(), missing), state.plan());
         missing = seen.missing();
-        if (mend.isEmpty()) {
+        if (mend.isEmpty() || repairing) {
             return looked(seen.broken());
         }
         context.getLog().warn("{}: restarting failed resources: {}", saga, String.join("; ", seen.broken()));
         context.pipeToSelf(
-                ResourceProbe.mend(
-                        runner, saga, mend, () -> goesBack ? "the group is no longer active on this appliance" : ""),
+                ResourceProbe.mend(runner, saga, mend, this::whyNotRepair),
                 (broken, e) -> new Mended(e == null ? broken : List.of(cause(e))));
         return Effect().none();
     }
@@ -394,7 +422,7 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
 
     private void revert(SagaState state, Step step) {
         context.pipeToSelf(
-                runner.revert(saga, step, state.goesBackTo(step)),
+                runner.release(saga, step, state.goesBackTo(step)),
                 (o, e) -> new Submit(
                         e == null
                                 ? new SagaInput.Reverted(step.id(), o.error(), o.millis())

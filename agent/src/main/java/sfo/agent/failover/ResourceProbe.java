@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import sfo.agent.failover.StepRunner.Outcome;
 import sfo.protocol.plan.Phase;
 import sfo.protocol.plan.Step;
 
@@ -55,14 +56,24 @@ final class ResourceProbe {
             // An interface opens only if all earlier steps succeeded.
             sofar = sofar.thenCompose(wrong -> !wrong.isEmpty() && step.phase() != Phase.SERVERS
                     ? CompletableFuture.completedFuture(wrong)
-                    : runner.settle(saga, step, unless).thenApply(outcome -> {
-                        List<String> more = new ArrayList<>(wrong);
-                        if (!outcome.ok()) {
-                            more.add(step.resource().title() + ": " + outcome.error());
-                        }
-                        return List.copyOf(more);
-                    }));
+                    : runner.settle(saga, step, unless)
+                            .thenCompose(outcome -> verified(runner, saga, step, outcome))
+                            .thenApply(outcome -> {
+                                List<String> more = new ArrayList<>(wrong);
+                                if (!outcome.ok()) {
+                                    more.add(step.resource().title() + ": " + outcome.error());
+                                }
+                                return List.copyOf(more);
+                            }));
         }
         return sofar;
+    }
+
+    /** A server that hangs may pass for one that needs no change. */
+    private static CompletionStage<Outcome> verified(StepRunner runner, String saga, Step step, Outcome outcome) {
+        return !outcome.ok() || step.phase() != Phase.SERVERS
+                ? CompletableFuture.completedFuture(outcome)
+                : runner.stillHolds(saga, step)
+                        .thenApply(holds -> holds ? outcome : new Outcome("still does not work", outcome.millis()));
     }
 }

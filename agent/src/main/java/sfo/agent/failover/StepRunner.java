@@ -20,6 +20,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.Host;
 import sfo.ops.api.HostException;
 import sfo.protocol.plan.Facts;
+import sfo.protocol.plan.Phase;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
@@ -162,6 +163,24 @@ public final class StepRunner implements AutoCloseable {
         });
     }
 
+    /** As {@link #revert}, when the group is released. What waits for a failed volume could not be stopped otherwise. */
+    CompletionStage<Outcome> release(String saga, Step step, Facts before) {
+        if (step.phase() == Phase.OPEN
+                || step.phase() == Phase.SERVICES
+                || step.resource().isProof()) {
+            return revert(saga, step, before); // The address may still be up, and clients must not see the errors (I6).
+        }
+        return blocking(() -> {
+                    try {
+                        host.health().cutOffFailed(step.resource().group(), saga, call(saga, step));
+                    } catch (HostException e) {
+                        log.warn("{}: cannot disconnect a failed volume: {}", saga, e.getMessage());
+                    }
+                    return step;
+                })
+                .thenCompose(next -> revert(saga, next, before));
+    }
+
     private CompletionStage<Outcome> acting(Step step, boolean inverse, Callable<Void> act) {
         return exclusively(step.resource(), () -> {
             CrashPoint.AFTER_INTENT.pass(step.id(), inverse);
@@ -246,7 +265,7 @@ public final class StepRunner implements AutoCloseable {
         return Call.of(tag(saga, step), Duration.ofMillis(step.limitMillis()));
     }
 
-    private static String tag(String saga, Step step) {
+    static String tag(String saga, Step step) {
         return saga + "/" + step.id();
     }
 

@@ -54,6 +54,8 @@ final class EffectRunner {
             .on(MemberEffect.Probe.class, (r, e) -> r.probe(e, true))
             .on(MemberEffect.OpenTargets.class, EffectRunner::openTargets)
             .on(MemberEffect.InspectMounts.class, EffectRunner::inspectMounts)
+            .on(MemberEffect.CheckHealth.class, (r, e) -> r.health.poll(e))
+            .on(MemberEffect.MakeRoom.class, (r, e) -> r.around.makeRoom().get())
             .on(MemberEffect.AskClaims.class, EffectRunner::askClaims)
             .on(MemberEffect.ReadSaga.class, EffectRunner::readSaga)
             .on(MemberEffect.AcceptLoss.class, (r, e) -> r.tellMirrors(new MirrorInput.AcceptLoss(e.accepted())))
@@ -85,6 +87,7 @@ final class EffectRunner {
     private final BiConsumer<Input, Duration> timer;
     private final Supplier<Memory> memory;
     private final Assessor assessor;
+    private final HealthPoller health;
 
     /**
      * @param memory what the member knows at this moment; asked on any thread
@@ -109,6 +112,7 @@ final class EffectRunner {
         this.memory = memory;
         this.comesIn = comesIn;
         this.assessor = new Assessor(around);
+        this.health = new HealthPoller(around, comesIn);
     }
 
     void carryOut(MemberEffect effect) {
@@ -210,8 +214,9 @@ final class EffectRunner {
     }
 
     private void inspectMounts(MemberEffect.InspectMounts a) {
-        var unused = around.runner()
-                .blocking(() -> around.host().busyMounts(a.group()))
+        var unused = health.probeNow(a.health())
+                .thenCompose(
+                        probed -> around.runner().blocking(() -> around.host().busyMounts(a.group())))
                 .toCompletableFuture()
                 .orTimeout(LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                 .exceptionally(e -> List.of(ReasonCode.LOOK_FAILED.blocks(

@@ -21,6 +21,7 @@ import sfo.protocol.peer.PeerMessage;
  * The settings, host and services that the actors of this package depend on.
  *
  * @param storable whether the disk takes what is to be stored
+ * @param makeRoom frees the disk space that is reserved for a handover
  * @param known told what the hello says of a group, and whether an operation is open
  * @param expiries of the certificates that the agent has loaded, by file
  * @param repaired when the journal was repaired, if it may lack something since
@@ -35,7 +36,8 @@ public record GroupEnvironment(
         BackupSource backups,
         BooleanSupplier storable,
         BiConsumer<Hello.GroupClaim, Boolean> known,
-        Supplier<Map<Path, Instant>> expiries) {
+        Supplier<Map<Path, Instant>> expiries,
+        Supplier<CompletionStage<Void>> makeRoom) {
     /** The way to the same actors on other appliances, whatever the cluster thinks of them. Never blocks, may lose. */
     public interface Peers {
         void tell(String appliance, PeerMessage message);
@@ -54,6 +56,9 @@ public record GroupEnvironment(
         default CompletionStage<Optional<Hello.GroupClaim>> ask(String appliance, String group) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
+
+        /** A message of this appliance has arrived through the cluster's transport. */
+        default void heardDirectly(String appliance) {}
 
         /** To each, outside the cluster; the answers come to every group. */
         default void sayHello() {}

@@ -45,6 +45,7 @@ import sfo.config.load.Settings;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Progress;
+import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.MirrorState;
@@ -168,7 +169,7 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
     public CommandHandler<Command, GroupEvent, GroupState> commandHandler() {
         return newCommandHandlerBuilder()
                 .forAnyState()
-                .onCommand(PeerSays.class, (state, c) -> on(state, new Input.Received(c.message())))
+                .onCommand(PeerSays.class, (state, c) -> received(state, c.message()))
                 .onCommand(In.class, (state, c) -> on(state, c.input()))
                 .onCommand(MirrorsAre.class, (state, c) -> on(state, new Input.Mirrors(c.states())))
                 .onCommand(
@@ -210,6 +211,20 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
             repliesIfLost = List.of();
             carryOut(s, decision);
         });
+    }
+
+    /** A forwarded move gets the reserved disk space, as one that is typed here does. */
+    private Effect<GroupEvent, GroupState> received(GroupState state, GroupMessage message) {
+        Input input = new Input.Received(message);
+        if (message instanceof GroupMessage.Forward forward
+                && forward.request().kind() == Requests.Planned.Kind.MOVE
+                && !forward.request().dryRun()
+                && !around.storable().getAsBoolean()) {
+            ActorRef<Command> self = context.getSelf();
+            around.makeRoom().get().thenRun(() -> self.tell(new In(input)));
+            return Effect().none();
+        }
+        return on(state, input);
     }
 
     private void answerLostDecision() {
@@ -283,7 +298,8 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
                 MemberStatus.waitsFor(me, state, memory, System.nanoTime()),
                 memory.liveness().heartbeats().values().stream()
                         .collect(Collectors.toMap(GroupMessage.Beat::from, GroupMessage.Beat::mirrors)),
-                MemberStatus.automaticFailover(me, state, memory));
+                MemberStatus.automaticFailover(me, state, memory),
+                MemberStatus.health(me, state, memory, now(state)));
     }
 
     private Standing standing(GroupState state) {
@@ -322,6 +338,8 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
             ActorRef<Command> self = context.getSelf();
             sagas.show(saga, served -> self.tell(new In(new Input.SagaServes(saga, served))));
             return on(state, new Input.ResourcesProbed(saga, looked.broken()));
+        } else if (news instanceof Told.Repaired repaired) {
+            return on(state, new Input.Repaired(saga, repaired.error()));
         } else if (news instanceof Told.Ended ended) {
             return on(state, new Input.SagaEnded(saga, ended.state()));
         }

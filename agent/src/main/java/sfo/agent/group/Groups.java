@@ -72,6 +72,9 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     /** For the member of {@code group}, which is made if it is not there. */
     public record ToMember(String group, GroupMember.Command command) {}
 
+    /** A message that came over the storage network. */
+    record Relayed(GroupMessage message) {}
+
     /** The names of all groups. */
     public record Names(Consumer<List<String>> reply) {}
 
@@ -170,7 +173,11 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
         return newCommandHandlerBuilder()
                 .forAnyState()
                 .onCommand(ToMember.class, (known, c) -> pass(known, c.group(), true, c.command()))
-                .onCommand(GroupMessage.class, this::groupMessage)
+                .onCommand(GroupMessage.class, (known, message) -> {
+                    around.peers().heardDirectly(message.from());
+                    return groupMessage(known, message);
+                })
+                .onCommand(Relayed.class, (known, c) -> groupMessage(known, c.message()))
                 .onCommand(AskReplica.class, (known, c) -> Effect().none().thenRun(s -> askReplica(c)))
                 .onCommand(
                         MirrorMessage.ReplicaCreated.class,

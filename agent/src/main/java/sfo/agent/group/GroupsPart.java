@@ -17,8 +17,10 @@ import sfo.agent.backup.Backups;
 import sfo.agent.failover.StepRunner;
 import sfo.agent.group.GroupEnvironment.BackupSource;
 import sfo.agent.journal.JournalRepair;
+import sfo.agent.membership.Detour;
 import sfo.agent.membership.HelloWatch;
 import sfo.agent.membership.Membership;
+import sfo.agent.membership.PeerEndpoint;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.runtime.AgentContext;
@@ -27,6 +29,7 @@ import sfo.ops.api.Host;
 import sfo.protocol.model.Inventory;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
+import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.Hello;
 import sfo.protocol.peer.PeerMessage;
 
@@ -38,6 +41,7 @@ public final class GroupsPart implements Part {
     private final Map<String, Hello.GroupClaim> claims = new ConcurrentHashMap<>();
     private final Map<String, Boolean> open = new ConcurrentHashMap<>();
     private final Consumer<HelloWatch.Sighting> sightings = this::sighted;
+    private volatile @Nullable Detour detour;
     private volatile @Nullable ActorRef<Object> groups;
     private volatile @Nullable ActorRef<Backups.Command> backups;
 
@@ -93,6 +97,23 @@ public final class GroupsPart implements Part {
     }
 
     @Override
+    public void open(AgentContext agent) {
+        detour = new Detour(agent.settings(), agent.helloClient(), agent::system);
+    }
+
+    @Override
+    public List<PeerEndpoint<?>> endpoints() {
+        return List.of(there(detour).endpoint(this::relayed));
+    }
+
+    private void relayed(PeerMessage message) {
+        ActorRef<Object> registry = groups;
+        if (registry != null) {
+            registry.tell(message instanceof GroupMessage ofGroup ? new Groups.Relayed(ofGroup) : message);
+        }
+    }
+
+    @Override
     public void start(ActorContext<?> context, AgentContext agent) {
         ActorRef<Backups.Command> vault = context.spawn(Backups.create(agent.settings()), "backups");
         backups = vault;
@@ -101,11 +122,12 @@ public final class GroupsPart implements Part {
                 runner.host().bootIdentity().orElse(agent.bootIdentity()),
                 agent.journalRepair().map(JournalRepair::at),
                 runner,
-                new ToPeers(agent),
+                new ToPeers(agent, there(detour)),
                 new FromBackups(context.getSystem(), vault),
                 () -> agent.diskFault().isEmpty(),
                 this::known,
-                agent.credentials()::expiries);
+                agent.credentials()::expiries,
+                agent::makeRoom);
         groups = context.spawn(Groups.create(around), Groups.NAME);
         agent.hellos().remove(sightings); // one that watches outlives this actor system, too
         agent.hellos().add(sightings);
@@ -143,14 +165,21 @@ public final class GroupsPart implements Part {
         }
     }
 
-    private record ToPeers(AgentContext agent) implements GroupEnvironment.Peers {
+    private record ToPeers(AgentContext agent, Detour detour) implements GroupEnvironment.Peers {
         @Override
         public void tell(String appliance, PeerMessage message) {
             // a group may name one that the settings no longer do: nobody answers for it
-            if (agent.settings().peers().stream()
-                    .anyMatch(peer -> peer.appliance().equals(appliance))) {
+            if (agent.peerRegistry()
+                    .find(appliance)
+                    .filter(peer -> !detour.offer(peer, message))
+                    .isPresent()) {
                 agent.peers().tell(appliance, Groups.NAME, message);
             }
+        }
+
+        @Override
+        public void heardDirectly(String appliance) {
+            detour.heardDirectly(appliance);
         }
 
         @Override

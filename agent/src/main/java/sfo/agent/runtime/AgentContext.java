@@ -35,6 +35,9 @@ public interface AgentContext {
     /** Why nothing can be stored on this appliance's disk any more; empty while all is well. */
     Optional<String> diskFault();
 
+    /** If that disk is full, frees the space that is reserved for a handover. Ends when {@link #diskFault} is current. */
+    CompletionStage<Void> makeRoom();
+
     /** What peers answered to hellos, and when anything was last heard of them. */
     HelloWatch hellos();
 

@@ -14,6 +14,8 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -31,6 +33,10 @@ public final class DataDirectory implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(DataDirectory.class);
     private static final String RESERVE = "reserve";
     private static final String FILES = "reserve.files";
+    /** A second reserve, which whatever fills the disk does not get. Only a handover frees it. */
+    private static final String FOR_HANDOVER = "reserve.handover";
+
+    private static final int HANDOVER_FILES = 8;
     private static final int RESERVE_BYTES = 4 << 20;
     /** The journal grows by less between two looks, unless others fill the disk meanwhile: then the next start frees it. */
     private static final long LEAST_ROOM = 2 << 20;
@@ -122,10 +128,44 @@ public final class DataDirectory implements AutoCloseable {
             if (room && !Files.exists(folder.resolve(RESERVE))) {
                 makeReserve(folder, disk);
                 log.info("{} has free space again; the reserve was recreated", folder);
+            } else if (room) {
+                makeHandoverReserve(folder);
             }
         } catch (IOException e) {
             log.warn("cannot create the space reserve in {}: {}", folder, e.toString());
         }
+    }
+
+    private static void makeHandoverReserve(Path folder) throws IOException {
+        Path files = Files.createDirectories(folder.resolve(FOR_HANDOVER));
+        for (int i = 0; i < HANDOVER_FILES; i++) {
+            Path file = files.resolve(String.valueOf(i));
+            if (!Files.exists(file)) {
+                Files.write(file, new byte[RESERVE_BYTES / HANDOVER_FILES]);
+            }
+        }
+    }
+
+    /** If the disk is full, frees the reserve for a handover. Ends when {@link #fault} has been updated. */
+    public CompletionStage<Void> makeRoom() {
+        if (fault.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return CompletableFuture.runAsync(
+                        () -> {
+                            try {
+                                for (int i = 0; i < HANDOVER_FILES; i++) {
+                                    Files.deleteIfExists(
+                                            folder.resolve(FOR_HANDOVER).resolve(String.valueOf(i)));
+                                }
+                            } catch (IOException e) {
+                                log.warn("cannot free the reserve for a handover in {}: {}", folder, e.toString());
+                            }
+                            looks = 0;
+                            look();
+                        },
+                        watch)
+                .completeOnTimeout(null, END_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /** A disk that turns read-only says so only to who writes; the journal, mapped into memory, would end the process. */
@@ -197,8 +237,7 @@ public final class DataDirectory implements AutoCloseable {
             freeIfFull(folder, disk);
             Optional<String> full = full(folder, disk);
             if (full.isPresent()) {
-                throw new StartRefused(
-                        full.get() + "; free disk space and start the agent again; running services are not affected");
+                throw new StartRefused(full.get() + "; free disk space and start the agent again");
             }
             channel.truncate(0);
             writePid(channel);

@@ -15,6 +15,8 @@ enum Metric {
     GROUP_STATE("1 for the group's state on this appliance", "group", "state"),
     GROUP_ROLE("1 for this appliance's role in the group", "group", "role"),
     GROUP_SERVING("1 if this appliance serves the group and knows of no unavailable resource", "group"),
+    GROUP_SERVED("1 if the active appliance, whichever it is, reports that clients can use every resource", "group"),
+    GROUP_FAULT("1 for each part of the active appliance that fails its health probe", "group", "resource"),
     GROUP_CLAIM_GENERATION("The generation of the group's claim", "group"),
     FAILOVER_READY("1 if no finding would refuse a failover to this standby", "group"),
     FAILOVER_LOSSLESS("1 if a failover to this standby would proceed and lose no write", "group"),

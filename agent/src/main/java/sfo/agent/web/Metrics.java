@@ -80,6 +80,10 @@ final class Metrics {
         }
         ROLES.forEach(role -> samples.flag(Metric.GROUP_ROLE, role.equals(role(group)), name, role));
         samples.flag(Metric.GROUP_SERVING, isServing(group), name);
+        group.health().ifPresent(health -> {
+            samples.flag(Metric.GROUP_SERVED, health.served(), name);
+            health.faults().forEach(fault -> samples.flag(Metric.GROUP_FAULT, true, name, fault.resource()));
+        });
         samples.count(Metric.GROUP_CLAIM_GENERATION, group.claim().generation(), name);
         samples.flag(Metric.OPERATION_IN_PROGRESS, group.operation().isPresent(), name);
         Optional.ofNullable(seen.readiness().get(name)).ifPresent(check -> readiness(group, check));

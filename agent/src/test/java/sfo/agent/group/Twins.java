@@ -128,7 +128,8 @@ final class Twins implements AutoCloseable {
                 },
                 () -> true,
                 (claim, open) -> said.put(appliance, claim),
-                Map::of);
+                Map::of,
+                () -> CompletableFuture.completedFuture(null));
         agents.put(appliance, kit(appliance).spawn(Groups.create(around)));
     }
 

@@ -21,7 +21,7 @@ import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 
 /**
- * The text of {@code sfo status}. It states only what this appliance knows: a standby cannot see whether clients are served.
+ * The text of {@code sfo status}. A standby says whether clients are served only as the active appliance reports it.
  *
  * @param backups all known config backups; empty if the list could not be read in time
  */
@@ -235,7 +235,11 @@ public record StatusPage(
             String active = group.claim().appliance();
             return group.claim().isNone() || active.equals(status.appliance())
                     ? "no"
-                    : "not from this appliance; only " + active + " can report on its clients";
+                    : group.health()
+                            .map(health -> health.served()
+                                    ? "yes, by " + active
+                                    : "some or all resources are unavailable on " + active)
+                            .orElse("unknown: there is no report from " + active);
         }
         if (!group.waiting().isEmpty()) {
             return "may be interrupted (see Waiting)";

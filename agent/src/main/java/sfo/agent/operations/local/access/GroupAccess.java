@@ -44,7 +44,7 @@ public final class GroupAccess {
         return agent.diskFault().stream()
                 .map(
                         fault -> ReasonCode.DISK_UNWRITABLE.blocks(
-                                fault + "; running services are not affected",
+                                fault,
                                 "free disk space or make the directory writable; stop the agent before remounting the file system"))
                 .toList();
     }

@@ -104,6 +104,8 @@ public final class LocalMonitoring implements MonitoringOperations {
                                                 k.standing(),
                                                 Set.copyOf(k.heard()),
                                                 k.broken(),
+                                                k.health(),
+                                                agent.diskFault(),
                                                 k.waiting().isEmpty(),
                                                 k.mirrors().stream()
                                                         .map(MirrorState::sync)

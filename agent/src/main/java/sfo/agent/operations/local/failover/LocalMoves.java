@@ -15,6 +15,7 @@ import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.group.RedundancyRules;
 import sfo.agent.rules.group.SurveyRules;
+import sfo.agent.rules.health.Ladder;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.readiness.ClientRules;
 import sfo.agent.rules.readiness.MoveRules;
@@ -27,6 +28,7 @@ import sfo.protocol.control.Requests.Planned;
 import sfo.protocol.control.Views.SurveyView;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 
 /** Surveys the members before a planned request, then passes it to the group's actor. */
 public final class LocalMoves implements MoveOperations {
@@ -41,7 +43,8 @@ public final class LocalMoves implements MoveOperations {
     @Override
     public CompletionStage<Answer> move(
             String group, String to, boolean dryRun, Operator by, Consumer<Progress> progress) {
-        return submit(new Planned(group, Planned.Kind.MOVE, to, dryRun), by, progress);
+        return (dryRun ? CompletableFuture.<Void>completedFuture(null) : agent.makeRoom())
+                .thenCompose(room -> submit(new Planned(group, Planned.Kind.MOVE, to, dryRun), by, progress));
     }
 
     @Override
@@ -155,8 +158,16 @@ public final class LocalMoves implements MoveOperations {
                                 .map(survey -> SurveyRules.forUndo(group, survey))
                                 .orElseGet(() -> List.of(MoveRules.destinationSilent(to, group.name()))));
                         MoveRules.stillJoining(to, members).ifPresent(reasons::add);
+                        // A group that is failing has nothing to lose to a router that is down.
+                        reasons.removeIf(reason -> ReasonCode.GATEWAY_SILENT.isOf(reason) && isFailing(known));
                     }
                     return reasons;
                 });
+    }
+
+    private static boolean isFailing(GroupViews.Known known) {
+        return Optional.ofNullable(known.health().get(known.state().claim().appliance()))
+                .flatMap(health -> Ladder.cause(health.faults()))
+                .isPresent();
     }
 }

@@ -1,0 +1,72 @@
+package sfo.agent.failover;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import sfo.agent.rules.saga.RepairRules;
+import sfo.agent.rules.saga.SagaRequest;
+import sfo.ops.api.Call;
+import sfo.ops.api.HealthProbes;
+import sfo.protocol.model.Fault;
+import sfo.protocol.plan.Facts;
+import sfo.protocol.plan.Plan;
+import sfo.protocol.plan.Step;
+
+/**
+ * Runs the steps of one repair. They belong to the stored plan and are idempotent, so a repair that is interrupted
+ * needs no journal: the probes find the fault again.
+ */
+final class FaultRepair {
+    private static final Duration KILL_LIMIT = Duration.ofSeconds(30);
+    private static final Duration CHECK_LIMIT = Duration.ofHours(12);
+
+    private FaultRepair() {}
+
+    /** The value is the first error, or empty. {@code unless} is as in {@link StepRunner#apply}. */
+    static CompletionStage<String> run(
+            StepRunner runner, String saga, Plan plan, SagaRequest.Repair request, Supplier<String> unless) {
+        Fault fault = request.fault();
+        HealthProbes health = runner.host().health();
+        RepairRules.Sequence sequence = RepairRules.repair(fault, request.attempt(), plan);
+        List<Supplier<CompletionStage<String>>> actions = new ArrayList<>();
+        if (fault.kind() == Fault.Kind.DAEMON) {
+            actions.add(() -> runner.waiting(() -> {
+                health.killHung(plan.group(), fault.name(), Call.within(KILL_LIMIT));
+                return "";
+            }));
+        }
+        for (Step step : sequence.stop()) {
+            if (sequence.check().equals(Optional.of(step))) {
+                actions.add(() -> runner.waiting(() -> {
+                    health.evictUsers(plan.group(), fault.name());
+                    return "";
+                }));
+            }
+            actions.add(() -> runner.revert(saga, step, Facts.NOTHING).thenApply(outcome -> error(step, outcome)));
+        }
+        // With the mount's tag, a release of the group ends the check.
+        sequence.check()
+                .ifPresent(mount -> actions.add(() -> runner.waiting(() -> {
+                    health.checkFileSystem(
+                            plan.group(), fault.name(), Call.of(StepRunner.tag(saga, mount), CHECK_LIMIT));
+                    return "";
+                })));
+        for (Step step : sequence.start()) {
+            actions.add(() -> runner.settle(saga, step, unless).thenApply(outcome -> error(step, outcome)));
+        }
+        CompletionStage<String> result = CompletableFuture.completedFuture("");
+        for (Supplier<CompletionStage<String>> action : actions) {
+            result = result.thenApply(error -> error.isEmpty() ? unless.get() : error)
+                    .thenCompose(error -> error.isEmpty() ? action.get() : CompletableFuture.completedFuture(error));
+        }
+        return result.whenComplete((error, e) -> health.onRepaired(plan.group()));
+    }
+
+    private static String error(Step step, StepRunner.Outcome outcome) {
+        return outcome.ok() ? "" : step.resource().title() + ": " + outcome.error();
+    }
+}
