@@ -79,7 +79,9 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         /** by {@code number} seconds */
         CLOCK_SET_BACK,
         /** on the active appliance: adds or removes a unit; {@code number} says which */
-        CHANGE_UNITS
+        CHANGE_UNITS,
+        /** on the active appliance or, one time in four, on {@code node}; {@code number} says which {@link Ailment} */
+        AILMENT
     }
 
     private static final Set<Kind> TYPED = Set.of(
@@ -99,6 +101,15 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
             Kind.CHANGE_INTERFACE,
             Kind.GROW,
             Kind.REPLICA);
+
+    /** What an operator types only after taking on the responsibility. */
+    static final Set<Kind> VOUCHING = Set.of(
+            Kind.FAILOVER,
+            Kind.FAILOVER_ACCEPT_LOSS,
+            Kind.FAILOVER_OVERRIDE,
+            Kind.UNDO_ACCEPT_LOSS,
+            Kind.RESUME,
+            Kind.RESOLVE);
 
     /** How often each kind is drawn; what follows it soon, most of the time, makes stories of it. */
     private static final List<Kind> LOTS = lots();
@@ -406,16 +417,9 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
      * while its clients still reach it, at once, or one network after the other, or again and again.
      */
     static List<Action> unattended(Random random, List<Action> story, int nodes) {
-        Set<Kind> vouching = Set.of(
-                Kind.FAILOVER,
-                Kind.FAILOVER_ACCEPT_LOSS,
-                Kind.FAILOVER_OVERRIDE,
-                Kind.UNDO_ACCEPT_LOSS,
-                Kind.RESUME,
-                Kind.RESOLVE);
         List<Action> all = new ArrayList<>(after(
                 List.of(),
-                story.stream().filter(a -> !vouching.contains(a.kind())).toList()));
+                story.stream().filter(a -> !VOUCHING.contains(a.kind())).toList()));
         long end = 45_000 + story.get(story.size() - 1).at();
         for (long at = 2_000; at < end; at += 15_000 + random.nextInt(30_000)) {
             int victim = at < 45_000 && random.nextBoolean() ? 0 : random.nextInt(nodes);
@@ -441,6 +445,18 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
                 all.add(new Action(at, Kind.POWER_CUT, victim, 0, 0));
                 all.add(new Action(at + random.nextInt(30_000), Kind.POWER_ON, victim, 0, 0));
             }
+        }
+        all.sort(Comparator.comparingLong(Action::at));
+        return List.copyOf(all);
+    }
+
+    /** Ailments strike shortly before other events, and in quiet times. */
+    static List<Action> withAilments(Random random, List<Action> story, int members) {
+        List<Action> all = new ArrayList<>(after(List.of(), story));
+        for (int i = random.nextInt(3); i >= 0; i--) {
+            long next = all.get(random.nextInt(all.size())).at();
+            long at = Math.max(0, next - random.nextInt(random.nextBoolean() ? 4_000 : 40_000));
+            all.add(new Action(at, Kind.AILMENT, random.nextInt(members), 0, random.nextInt(400)));
         }
         all.sort(Comparator.comparingLong(Action::at));
         return List.copyOf(all);
@@ -539,6 +555,7 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
                                         Kind.CLOCK_SET_BACK,
                                         Kind.CHANGE_TERMS,
                                         Kind.CHANGE_UNITS,
+                                        Kind.AILMENT,
                                         Kind.CHANGE_MEMBERS,
                                         Kind.CHANGE_INTERFACE,
                                         Kind.DISK_FAILS,

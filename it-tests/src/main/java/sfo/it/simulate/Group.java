@@ -38,6 +38,8 @@ final class Group {
     private final Set<Integer> acknowledged = new TreeSet<>();
 
     private int lastRecord;
+    /** When a write last succeeded. */
+    long servedAt;
     /** Why two servers or lost writes are an operator's doing now; empty if they are not. */
     private String excuse = "";
 
@@ -74,7 +76,13 @@ final class Group {
             main = Drills.scheduled(Units.added(main), world.wall()).above(0);
         }
         all.add(new Group(
-                world, 0, world.automatic ? automatic(main, world, seed) : main.on(firstTerms(seed, members))));
+                world,
+                0,
+                world.automatic
+                        ? automatic(main, world, seed)
+                        : world.sick
+                                ? automatic(main, world, seed).withAutoFailover(Optional.empty())
+                                : main.on(firstTerms(seed, members))));
         for (int i = 1; i < count(seed); i++) {
             Random random = new Random(seed * 31 + i);
             boolean pair = members == 2 || random.nextBoolean();
@@ -208,7 +216,9 @@ final class Group {
             Part part = on(node);
             if (part.isOpen() && !node.frozen && world.network.bothWays(Network.LAN, node.number, Network.WITNESS)) {
                 int record = ++lastRecord;
-                if (mirror.write(part, record) && !aloneUnseen(part)) {
+                boolean written = !part.ailments.failsClients() && mirror.write(part, record);
+                servedAt = written ? world.now() : servedAt;
+                if (written && !aloneUnseen(part)) {
                     acknowledged.add(record);
                 }
             }

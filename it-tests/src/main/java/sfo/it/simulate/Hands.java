@@ -186,6 +186,20 @@ final class Hands {
                         done));
     }
 
+    /** Reverts a step of the served plan for a repair. */
+    void stop(String id, Step step, Done done) {
+        start(
+                step,
+                () -> run(
+                        id,
+                        step,
+                        () -> {
+                            checkClosed(step);
+                            return undo(step, Facts.NOTHING);
+                        },
+                        done));
+    }
+
     /** I6: an interface gets another address or NIC only while it is closed. */
     private void checkReplaced(Step step) {
         if (step.resource() instanceof Resource.ClosedInterface closed && open && !serves(closed.definition())) {

@@ -65,6 +65,10 @@ final class InvariantsPage {
                 and their faults strike during a move, an undo or a failover. Four fifths of the automatic schedules use the replica
                 vote. The others use the timing rule, and some of them change to the vote after 40 s.
 
+                Seeds from 5,000,000,000 on add dead and hung disks, daemons and servers, and dead links. At the end of such a schedule,
+                one more fault strikes the group at rest, which must be served again within 150 s unless no member could serve it. Every
+                second, the command that the status suggests is tried on the same state, and must not be refused.
+
                 Each invariant is checked after every event that could break it. I7 is also checked after all faults are repaired,
                 and I8 only in schedules with config backups. I5 concerns processes, so only real scenarios test it. Two active
                 appliances or lost writes are not a violation if an operator caused them: with `--override`, `--accept-loss`,

@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.Fault;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
@@ -42,7 +43,10 @@ final class Mirror {
                 .filter(part -> group.isMember(part) || part.side.role != Role.IDLE)
                 .toList();
         for (Part primary : sides) {
-            if (primary.node.power && !primary.node.frozen && primary.side.role == Role.PRIMARY) {
+            if (primary.node.power
+                    && !primary.node.frozen
+                    && primary.side.role == Role.PRIMARY
+                    && !primary.ailments.has(Fault.Kind.DAEMON)) {
                 keep(primary, other(primary));
             }
         }
@@ -172,6 +176,7 @@ final class Mirror {
                 && (side.link.isEmpty() || isConnected(primary, replica));
         if (!inUse) {
             close(replica);
+            side.peerComplete = false;
             side.sync = side.sync == Sync.CLEAN ? Sync.LOST : side.sync;
             side.role = Role.SECONDARY;
             side.claim = request.claim();
@@ -258,6 +263,7 @@ final class Mirror {
 
     private boolean isConnected(Part primary, Part replica) {
         return primary.node.power
+                && !primary.ailments.has(Fault.Kind.DAEMON)
                 && (primary.side.link.equals(replica.side.link) || primary.side.connectingTo.equals(replica.side.link))
                 && world.network.bothWays(Network.STORAGE, primary.number, replica.number);
     }
@@ -338,6 +344,7 @@ final class Mirror {
             }
         }
         side.release();
+        side.peerComplete = false;
         side.role = Role.PRIMARY;
         side.claim = claim;
         side.link = "";
@@ -357,7 +364,12 @@ final class Mirror {
             return;
         }
         Part s = other(part);
-        if (side.sync == Sync.REPLICATING && linked(part, s) && !s.node.frozen) {
+        boolean cutOff = part.ailments.has(Fault.Kind.DISK) || part.ailments.has(Fault.Kind.DAEMON);
+        part.ailments.onStopped();
+        if (cutOff && side.sync == Sync.REPLICATING) {
+            side.is(Sync.LOST, side.linkLived);
+            side.peerComplete = true;
+        } else if (side.sync == Sync.REPLICATING && linked(part, s) && !s.node.frozen) {
             side.is(Sync.CLEAN, part.node.wall());
             if (s.side.sync == Sync.REPLICATING) {
                 s.side.is(Sync.CLEAN, s.node.wall());
@@ -382,7 +394,7 @@ final class Mirror {
     /** The giver takes the writes of the holder of {@code offer}: only a mirror that ended in order left both equal. */
     String offer(Part giver, Claim offer) {
         boolean equal = giver.side.sync == Sync.CLEAN || giver.side.claim.equals(offer);
-        if (!equal && world.core.volumesGuarded()) {
+        if ((!equal || giver.ailments.has(Fault.Kind.DISK)) && world.core.volumesGuarded()) {
             return "the mirror did not end in order: it is " + giver.side.sync;
         }
         giver.side.offered = offer;

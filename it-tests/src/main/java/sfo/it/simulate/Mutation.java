@@ -752,7 +752,11 @@ enum Mutation {
     /** records the replica as current before it is synchronous */
     CLEAR_THE_RECORD_EARLY(World.FIRST_AUTOMATIC, VoteDefects.clearingEarly()),
     /** elects a standby that a voter has recorded as outdated */
-    IGNORE_THE_RECORD_OF_A_VOTER(World.FIRST_AUTOMATIC, VoteDefects.ignoringRecords(GroupMessage.Propose.Basis.RECORD));
+    IGNORE_THE_RECORD_OF_A_VOTER(World.FIRST_AUTOMATIC, VoteDefects.ignoringRecords(GroupMessage.Propose.Basis.RECORD)),
+    /** cedes a group to a standby that lacks writes */
+    CEDE_WITHOUT_PROOF(World.FIRST_WITH_AILMENTS, HealthDefects.cedingWithoutProof()),
+    /** neither repairs a fault nor hands over for it */
+    IGNORE_THE_HEALTH_PROBES(World.FIRST_WITH_AILMENTS, HealthDefects.ignoringFaults());
 
     @SuppressWarnings("ImmutableEnumChecker") // a core has no state
     final Core core;
@@ -807,7 +811,8 @@ enum Mutation {
                 b.leased(),
                 b.leavesFor(),
                 b.autoStopped(),
-                b.replicas());
+                b.replicas(),
+                b.health());
     }
 
     private static GroupState seeing(
@@ -857,6 +862,7 @@ enum Mutation {
                 replicas,
                 m.vote(),
                 lease,
+                m.health(),
                 m.monitor(),
                 m.resume(),
                 giver,

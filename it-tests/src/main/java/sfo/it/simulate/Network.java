@@ -53,6 +53,13 @@ final class Network {
         }
     }
 
+    void unplug(int network, int node, int nodes) {
+        for (int other = WITNESS; other < nodes; other++) {
+            cut(network, node, other);
+            cut(network, other, node);
+        }
+    }
+
     void heal() {
         cut.clear();
     }

@@ -26,7 +26,9 @@ import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.Moment;
+import sfo.agent.rules.member.core.Operation;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.failover.AutomaticFailover;
 import sfo.agent.rules.member.failover.FailoverState;
 import sfo.agent.rules.member.replication.Assignment;
 import sfo.agent.rules.member.replication.MirrorInput;
@@ -44,8 +46,12 @@ import sfo.protocol.events.GroupEvent;
 import sfo.protocol.events.SagaEvent;
 import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.Fault;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.OtherCopies;
 import sfo.protocol.model.Target;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
@@ -72,6 +78,7 @@ final class Part {
     final Side side = new Side();
     final Hands hands;
     final Replication replication;
+    final Ailments ailments;
     private final Drills drills;
 
     /** What is on disk. */
@@ -115,6 +122,7 @@ final class Part {
         this.name = node.name;
         this.hands = new Hands(this);
         this.replication = new Replication(this);
+        this.ailments = new Ailments(this);
         this.drills = new Drills(this);
         this.me = member("");
         if (world.spares) {
@@ -284,6 +292,7 @@ final class Part {
     void powerCut() {
         hands.powerCut();
         side.powerCut();
+        ailments.onStopped();
         passUntil = 0;
         gated = false;
     }
@@ -347,7 +356,13 @@ final class Part {
     private void tick() {
         take(new Input.Tick());
         replication.tick();
-        if (world.probes && isServing()) {
+        if (world.sick && node.answers() && !storing && state.definition().isPresent()) {
+            Advice.checked(world.core, me, state, memory, moment())
+                    .filter(request -> request instanceof OperatorRequest.Planned
+                            && (!world.automatic || !state.autoStopped().isEmpty()))
+                    .ifPresent(this::types);
+        }
+        if (world.probes && isServing() && (!world.sick || (isMounted() && !ailments.failsClients()))) {
             saga(state.servingSaga().orElseThrow()).look();
         }
         if (state.definition().flatMap(GroupDefinition::drills).isPresent()) {
@@ -360,7 +375,8 @@ final class Part {
                     Optional.empty(),
                     "",
                     Map.of(),
-                    List.of()));
+                    List.of(),
+                    Map.of()));
         }
         node.laterAnyway(1_000, this::tick);
     }
@@ -380,8 +396,7 @@ final class Part {
             if (input instanceof Input.Received heard) {
                 hears(heard.message().from());
             }
-            Moment moment = new Moment(node.wall(), node.nanos(), world.freshId(), node.seen(), node.storable());
-            Decision decision = world.core.member(me, state, memory, moment, input);
+            Decision decision = world.core.member(me, state, memory, moment(), input);
             memory = decision.memory();
             if (decision.events().isEmpty()) {
                 decision.effects().forEach(this::carryOut);
@@ -389,6 +404,10 @@ final class Part {
                 store(decision);
             }
         }
+    }
+
+    private Moment moment() {
+        return new Moment(node.wall(), node.nanos(), world.freshId(), node.seen(), node.storable());
     }
 
     private void store(Decision decision) {
@@ -523,6 +542,10 @@ final class Part {
                                             v.name(), name, v.port(), a.offer().tag()))
                                     .toList(),
                             group.hasVolume() ? group.mirror.offer(this, a.offer()) : "")));
+        } else if (act instanceof MemberEffect.CheckHealth a && world.sick) {
+            ailments.check(a, () -> {});
+        } else if (act instanceof MemberEffect.InspectMounts a && world.sick) {
+            ailments.check(a.health(), () -> take(new Input.MountsInspected(a.requestId(), List.of())));
         } else if (act instanceof MemberEffect.InspectMounts a) {
             node.later(1 + world.dice(200), () -> take(new Input.MountsInspected(a.requestId(), List.of())));
         } else if (act instanceof MemberEffect.AskClaims a) {
@@ -780,6 +803,8 @@ final class Part {
             saga(id).mayOpen(longer.until());
         } else if (order instanceof SagaRequest.Wake) {
             saga(id);
+        } else if (order instanceof SagaRequest.Repair repair) {
+            ailments.repair(id, saga(id), repair);
         } else if (order instanceof SagaRequest.Adjust a) {
             saga(id).adjust(a);
         } else if (order instanceof SagaInput input) {
@@ -789,6 +814,12 @@ final class Part {
                             "maintenance", name + " hands over to " + undo.to() + ", which is in maintenance");
                 }
                 lossPutUpWith = puttingUpWithLoss();
+            }
+            boolean releases = input instanceof SagaInput.Undo || input instanceof SagaInput.Release;
+            if (releases
+                    && memory.operation().map(Operation::request).orElse(null) instanceof OperatorRequest.Planned move
+                    && move.by().user().equals(AutomaticFailover.OPERATOR)) {
+                world.automaticHandovers++;
             }
             saga(id).take(input);
         }
@@ -801,6 +832,33 @@ final class Part {
                                         || f.request().override().isPresent()))
                         || (w instanceof OperatorRequest.Undo u && u.request().acceptLoss()))
                 .isPresent();
+    }
+
+    boolean usesVote() {
+        return state.replicas().enforced();
+    }
+
+    /** As the adapter reports it, which shows a failed disk or daemon. */
+    MirrorState mirrorState() {
+        MirrorState own = side.state(group.name(), Group.VOLUME);
+        boolean failed =
+                isPrimary() ? ailments.has(Fault.Kind.DAEMON) : ailments.has(Fault.Kind.DISK) && side.sync != Sync.SOLO;
+        boolean complete = (side.peerComplete && side.sync == Sync.LOST)
+                || (failed && side.sync == (isPrimary() ? Sync.REPLICATING : Sync.CLEAN));
+        MirrorState shown = failed
+                ? new MirrorState(
+                                own.group(),
+                                own.volume(),
+                                own.role(),
+                                own.claim(),
+                                Sync.FAILED,
+                                own.since(),
+                                0,
+                                own.link(),
+                                "")
+                        .withHold(own.hold().orElseThrow())
+                : own;
+        return shown.withCopies(new OtherCopies(complete, false, List.of()));
     }
 
     boolean isPrimary() {

@@ -70,7 +70,12 @@ final class Proof {
         List<Probe> witnesses = new ArrayList<>();
         answered.forEach((channel, yes) -> {
             Optional<String> device = Optional.of(channel.equals("address") ? "eth0" : channel);
-            probes.add(new Probe(channel, device, true, yes ? Heard.ANSWER : Heard.NOTHING, ""));
+            probes.add(new Probe(
+                    channel.equals("address") ? "failover address" : channel,
+                    device,
+                    true,
+                    yes ? Heard.ANSWER : Heard.NOTHING,
+                    ""));
         });
         witnessed.forEach((device, yes) ->
                 witnesses.add(new Probe("witness", Optional.of(device), true, yes ? Heard.ANSWER : Heard.NOTHING, "")));
@@ -127,9 +132,7 @@ final class Proof {
         if (part.group.hasVolume()) {
             part.group.mirror.examine(part);
         }
-        Map<String, MirrorState> mirrors = part.group.hasVolume()
-                ? Map.of(Group.VOLUME, part.side.state(part.group.name(), Group.VOLUME))
-                : Map.of();
+        Map<String, MirrorState> mirrors = part.group.hasVolume() ? Map.of(Group.VOLUME, part.mirrorState()) : Map.of();
         Optional<Instant> death = a.death()
                 .or(() -> Optional.of(began)
                         .filter(at -> Verdict.DEAD.isOf(dossier)

@@ -69,6 +69,7 @@ final class Replication {
         connecting = Optional.empty();
         part.side.connectingTo = "";
         part.side.waiters = 0;
+        part.side.peerComplete = false;
     }
 
     void take(MirrorInput input) {
@@ -170,7 +171,7 @@ final class Replication {
     }
 
     private MirrorState state() {
-        return part.side.state(part.group.name(), Group.VOLUME);
+        return part.mirrorState();
     }
 
     private Mirror mirror() {

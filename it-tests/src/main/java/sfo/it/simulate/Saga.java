@@ -199,6 +199,39 @@ final class Saga {
         part.served(id, state);
     }
 
+    /** Repairs a file system as the agent does. */
+    void remount(SagaRequest.Repair request, Hands.Done then) {
+        if (looking || state.ended().isEmpty() || state.back() || asked.isPresent()) {
+            part.node.later(1, () -> then.error("busy"));
+            return;
+        }
+        RepairRules.Sequence sequence = RepairRules.repair(request.fault(), request.attempt(), state.plan());
+        looking = true;
+        remountNext(new ArrayDeque<>(sequence.stop()), new ArrayDeque<>(sequence.start()), error -> {
+            looking = false;
+            then.error(error);
+        });
+    }
+
+    private void remountNext(Deque<Step> stop, Deque<Step> start, Hands.Done then) {
+        Hands.Done next = error -> {
+            if (error.isEmpty()) {
+                remountNext(stop, start, then);
+            } else {
+                then.error(error);
+            }
+        };
+        if (released || state.back()) {
+            then.error("released");
+        } else if (!stop.isEmpty()) {
+            part.hands.stop(id, stop.remove(), next);
+        } else if (!start.isEmpty()) {
+            part.hands.repair(id, start.remove(), () -> released || state.back(), next);
+        } else {
+            then.error("");
+        }
+    }
+
     private void repair(Deque<Step> steps) {
         Step next = steps.poll();
         if (next == null || released || state.back()) {

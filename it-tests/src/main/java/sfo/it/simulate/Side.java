@@ -35,6 +35,9 @@ final class Side {
     /** The disk below it neither reads nor writes; what is on it is there again later. */
     boolean broken;
 
+    /** Whether it stopped as a primary whose replica had every acknowledged write, and the agent saw that. */
+    boolean peerComplete;
+
     /** When the link was last seen alive, by this side's clock. */
     Instant linkLived = Instant.EPOCH;
 
@@ -105,6 +108,7 @@ final class Side {
             sync = Sync.LOST; // nobody knows when, but for since when it had been replicating
         }
         release();
+        peerComplete = false;
         earlier = true;
         role = Role.IDLE;
         link = "";

@@ -28,7 +28,8 @@ public final class Simulate implements Callable<Integer> {
                     + " on add planned moves, from " + World.FIRST_WITH_SPARES + " on have spares, and from "
                     + World.FIRST_AUTOMATIC + " on fail over automatically. Add " + World.WITH_UNITS_AND_DRILLS
                     + " to the last two for units and drills. From " + World.FIRST_INTERRUPTED
-                    + " on, faults strike during operations")
+                    + " on, faults strike during operations, and from " + World.FIRST_WITH_AILMENTS
+                    + " on, disks, daemons and links fail")
     private long seed = System.nanoTime() & 0xffffff;
 
     @Option(

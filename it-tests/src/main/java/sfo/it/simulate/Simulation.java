@@ -46,6 +46,7 @@ final class Simulation {
             long events,
             int automaticFailovers,
             int drills,
+            int recoveries,
             boolean excused,
             Optional<Wait> waits,
             Optional<World.Violation> violation,
@@ -68,6 +69,9 @@ final class Simulation {
     static Result run(Core core, long seed) {
         Random random = new Random(seed);
         int members = random.nextInt(3) > 0 ? 2 : 3 + random.nextInt(5);
+        if (seed >= World.FIRST_WITH_AILMENTS) {
+            return runWithAilments(core, seed, random);
+        }
         if (seed >= World.FIRST_INTERRUPTED) {
             return run(core, seed, World.hasWitness(seed) ? 2 : 3, InterruptedOperations.schedule(random));
         }
@@ -107,6 +111,18 @@ final class Simulation {
         return run(core, seed, members, groups > 1 ? Action.among(random, more, groups) : more);
     }
 
+    /** No operator vouches for anything, so no lost write is excused. */
+    private static Result runWithAilments(Core core, long seed, Random random) {
+        int members = World.hasWitness(seed) || !World.isAutomatic(seed) ? 2 : 3;
+        int nodes = World.appliances(seed, members);
+        List<Action> story = Action.story(random, nodes, 1 + random.nextInt(6)).stream()
+                .map(action -> Action.VOUCHING.contains(action.kind())
+                        ? new Action(action.at(), Action.Kind.MOVE, action.node(), random.nextInt(members), 0)
+                        : action)
+                .toList();
+        return run(core, seed, members, Action.withAilments(random, story, members));
+    }
+
     /** One group with a mirrored volume and at least three voters. */
     private static Result runLarger(Core core, long seed, Random random) {
         boolean automatic = seed >= World.FIRST_AUTOMATIC;
@@ -141,6 +157,10 @@ final class Simulation {
         Optional<World.Violation> violation = Optional.empty();
         try {
             play(world, actions);
+            if (world.sick && world.waits.isEmpty()) {
+                Liveness.check(world, seed);
+                settle(world, 0);
+            }
         } catch (World.Violation v) {
             world.tell("!! " + v.getMessage());
             violation = Optional.of(v);
@@ -157,6 +177,7 @@ final class Simulation {
                 world.steps,
                 world.automaticFailovers,
                 world.drills,
+                world.recoveries,
                 world.excused,
                 world.waits,
                 violation,
@@ -178,9 +199,14 @@ final class Simulation {
             world.later(action.at(), () -> befalls(world, action));
         }
         long last = actions.isEmpty() ? 0 : actions.get(actions.size() - 1).at();
+        settle(world, last);
+    }
+
+    /** Heals everything after the last action, which is this far ahead. */
+    private static void settle(World world, long last) {
         world.later(last + 1_000, () -> heal(world));
-        long end = MADE + last + QUIET;
-        long rested = MADE + last + 1_000;
+        long end = world.now() + last + QUIET;
+        long rested = world.now() + last + 1_000;
         world.runUntil(rested);
         while (world.now() < end && world.now() - rested < REST) {
             world.runUntil(world.now() + 1_000);
@@ -198,6 +224,7 @@ final class Simulation {
             node.startAgent();
             node.stepsFail(0);
             node.disksAreMended();
+            node.parts.forEach(part -> part.ailments.heal());
         }
     }
 
@@ -257,6 +284,14 @@ final class Simulation {
             case AUTO_ON ->
                 change(part.group, d -> d.withAutoFailover(Optional.of(AutoFailover.on(world.wall()))), "on");
             case CHANGE_UNITS -> change(part.group, d -> Units.toggled(d, action.number()), "units changed");
+            case AILMENT ->
+                part.group
+                        .parts()
+                        .filter(it -> action.number() % 4 != 0 && it.isServing())
+                        .findFirst()
+                        .orElse(part)
+                        .ailments
+                        .strike(Ailment.values()[action.number() / 4 % Ailment.values().length]);
             case GROW -> grow(part.group);
             case MOVE -> part.types(planned(group, Requests.Planned.Kind.MOVE, World.name(action.other())));
             case ADOPT ->

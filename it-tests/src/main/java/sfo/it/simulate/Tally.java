@@ -16,10 +16,13 @@ final class Tally {
     private final LongAdder automatic = new LongAdder();
     private final LongAdder drills = new LongAdder();
 
+    private final LongAdder recoveries = new LongAdder();
+
     void add(Simulation.Result result) {
         schedules.increment();
         automatic.add(result.automaticFailovers());
         drills.add(result.drills());
+        recoveries.add(result.recoveries());
         events.add(result.events());
         excused.add(result.excused() ? 1 : 0);
         result.waits().ifPresent(cause -> {
@@ -42,6 +45,10 @@ final class Tally {
         return automatic.sum();
     }
 
+    long recoveries() {
+        return recoveries.sum();
+    }
+
     long drills() {
         return drills.sum();
     }
@@ -52,6 +59,7 @@ final class Tally {
                         .formatted(schedules.sum(), events.sum(), excused.sum(), unsettled.sum())
                 + (causes.isEmpty() ? "" : " " + causes)
                 + (automatic.sum() == 0 ? "" : "; " + automatic.sum() + " automatic failovers")
-                + (drills.sum() == 0 ? "" : "; " + drills.sum() + " drills");
+                + (drills.sum() == 0 ? "" : "; " + drills.sum() + " drills")
+                + (recoveries.sum() == 0 ? "" : "; " + recoveries.sum() + " recoveries from an ailment");
     }
 }

@@ -108,6 +108,7 @@ final class VoteDefects {
                 b.leased(),
                 b.leavesFor(),
                 b.autoStopped(),
-                replicas);
+                replicas,
+                b.health());
     }
 }

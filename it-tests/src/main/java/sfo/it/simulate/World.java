@@ -23,6 +23,7 @@ final class World {
     static final long FIRST_WITH_SPARES = 2_000_000_000L;
     static final long FIRST_AUTOMATIC = 3_000_000_000L;
     static final long FIRST_INTERRUPTED = 4_000_000_000L;
+    static final long FIRST_WITH_AILMENTS = 5_000_000_000L;
     static final long WITH_UNITS_AND_DRILLS = 500_000_000L;
     /** Of every 500 automatic schedules, those from this one on start with agents that lack the vote. */
     static final long WITH_TIMING_RULE = 400;
@@ -72,6 +73,8 @@ final class World {
     final boolean spares;
     /** Whether failovers are automatic. No operator then vouches for anything, so every invariant holds without excuse. */
     final boolean automatic;
+    /** Whether appliances fall ill and probe their health. Where nothing is automatic, an operator follows their advice. */
+    final boolean sick;
     /** Whether each appliance has a fence device for all others. */
     final boolean fences;
 
@@ -93,7 +96,10 @@ final class World {
     private long order;
     long steps;
     int automaticFailovers;
+    int automaticHandovers;
     int drills;
+    /** How often a group was served again after an ailment, within the bound. */
+    int recoveries;
     /** Whether any group was on an operator's word for a while. */
     boolean excused;
     /** Why a group waits for an operator in the end, if one does. */
@@ -104,9 +110,10 @@ final class World {
         this.random = new Random(seed);
         this.witness = hasWitness(seed);
         this.witnessName = name(members);
-        this.probes = changesInterfaces(seed) || hasUnitsAndDrills(seed);
+        this.sick = seed >= FIRST_WITH_AILMENTS;
+        this.probes = sick || changesInterfaces(seed) || hasUnitsAndDrills(seed);
         this.spares = seed >= FIRST_WITH_SPARES;
-        this.automatic = seed >= FIRST_AUTOMATIC;
+        this.automatic = isAutomatic(seed);
         this.fences = automatic && seed % 3 != 0;
         this.olderUntil = automatic && seed % 500 >= WITH_TIMING_RULE ? (seed % 7 < 2 ? 40_000 : Long.MAX_VALUE) : 0;
         this.whole = isWhole(seed);
@@ -114,6 +121,10 @@ final class World {
         for (int i = 0; i < appliances(seed, members); i++) {
             nodes.add(new Node(this, i));
         }
+    }
+
+    static boolean isAutomatic(long seed) {
+        return seed >= FIRST_AUTOMATIC && (seed < FIRST_WITH_AILMENTS || seed % 5 >= 2);
     }
 
     /** And whether who votes, and the lease, change. */
@@ -227,14 +238,20 @@ final class World {
         int copies = chance(0.02) ? 0 : chance(0.02) ? 2 : 1;
         for (int i = 0; i < copies; i++) {
             long delay = chance(0.02) ? dice(4_000) : 1 + dice(40);
-            if (network.passes(Network.LAN, from.number, to.number)) {
+            if (reaches(from, to)) {
                 later(delay, () -> {
-                    if (network.passes(Network.LAN, from.number, to.number)) {
+                    if (reaches(from, to)) {
                         arrives.run();
                     }
                 });
             }
         }
+    }
+
+    /** The schedules without ailments keep the agents on one network, as if they had no second one. */
+    private boolean reaches(Node from, Node to) {
+        return network.passes(Network.LAN, from.number, to.number)
+                || (sick && network.bothWays(Network.STORAGE, from.number, to.number));
     }
 
     // --- the story

@@ -95,6 +95,16 @@ class SimulationTest {
         assertThat(tally.drills()).as("%s", tally).isGreaterThan(schedules);
     }
 
+    @Test
+    void aGroupIsServedAgainAfterEveryAilmentAndNoAdviceIsRefused() {
+        int schedules = 30 * (Ailment.values().length + 1);
+        Tally tally = new Tally();
+        assertThat(Simulation.search(new Core(), World.FIRST_WITH_AILMENTS, schedules, tally)
+                        .map(SimulationTest::story))
+                .isEmpty();
+        assertThat(tally.recoveries()).as("%s", tally).isGreaterThan(schedules / 2);
+    }
+
     private static void assertEverythingHoldsInLargerGroups(int schedules) {
         Tally tally = new Tally();
         for (long first : List.of(World.FIRST_WITH_SPARES, World.FIRST_AUTOMATIC, World.FIRST_INTERRUPTED)) {

@@ -1,0 +1,56 @@
+package sfo.it.simulate;
+
+import java.util.List;
+import java.util.Optional;
+import sfo.agent.rules.group.GroupState;
+import sfo.agent.rules.member.Decision;
+import sfo.agent.rules.member.MemberStatus;
+import sfo.agent.rules.member.Memory;
+import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.Member;
+import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.core.Moment;
+import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Requests;
+import sfo.protocol.model.Health;
+
+/** Checks that the command which an appliance's status suggests is not refused in that same state. */
+final class Advice {
+    private Advice() {}
+
+    /** The request that the status suggests now, after a trial whose decisions are discarded. */
+    static Optional<OperatorRequest> checked(Core core, Member me, GroupState state, Memory memory, Moment now) {
+        String command = Optional.ofNullable(
+                        MemberStatus.health(me, state, memory, now).get(me.self()))
+                .map(Health::command)
+                .orElse("");
+        Optional<OperatorRequest> suggested = request(command);
+        suggested.ifPresent(request -> {
+            Decision first = core.member(me, state, memory, now, new Input.Request("trial", request));
+            Decision last = first.effects().stream().anyMatch(MemberEffect.InspectMounts.class::isInstance)
+                    ? core.member(me, state, first.memory(), now, new Input.MountsInspected("trial", List.of()))
+                    : first;
+            for (MemberEffect effect : last.effects()) {
+                if (effect instanceof MemberEffect.Reply reply && reply.answer().exit() != ExitCode.DONE) {
+                    throw new World.Violation(
+                            "advice",
+                            me.self() + " suggests and refuses " + command + ": "
+                                    + reply.answer().text());
+                }
+            }
+        });
+        return suggested;
+    }
+
+    private static Optional<OperatorRequest> request(String command) {
+        String[] words = command.split(" ", -1);
+        if (command.startsWith("sfo move ")) {
+            return Optional.of(new OperatorRequest.Planned(
+                    new Requests.Planned(words[2], Requests.Planned.Kind.MOVE, words[4], false), Node.ROOT));
+        }
+        return command.startsWith("sfo resume ")
+                ? Optional.of(new OperatorRequest.Resume(Node.ROOT))
+                : Optional.empty();
+    }
+}

@@ -1,0 +1,42 @@
+package sfo.it.simulate;
+
+import sfo.protocol.model.Fault;
+
+/** A fault of an appliance that keeps running. Each lasts until it is repaired, or until everything is healed. */
+enum Ailment {
+    DEAD_DISK(Fault.Kind.DISK, false),
+    HUNG_DISK(Fault.Kind.DISK, true),
+    DEAD_DAEMON(Fault.Kind.DAEMON, false),
+    HUNG_DAEMON(Fault.Kind.DAEMON, true),
+    /** Until it is mounted again. */
+    STOPPED_FILE_SYSTEM(Fault.Kind.VOLUME, false),
+    HUNG_SERVER(Fault.Kind.SERVER, true),
+    /** No restart helps on this appliance. */
+    BROKEN_SERVER(Fault.Kind.SERVER, false),
+    DEAD_LINK(Fault.Kind.LINK, false),
+    /** The server fails on every appliance. */
+    SHARED_SERVER_FAULT(Fault.Kind.SERVER, false),
+    DAMAGED_DATA(Fault.Kind.DAMAGE, false);
+
+    private final Fault.Kind kind;
+    private final boolean hangs;
+
+    Ailment(Fault.Kind kind, boolean hangs) {
+        this.kind = kind;
+        this.hangs = hangs;
+    }
+
+    Fault fault() {
+        String subject = kind == Fault.Kind.SERVER ? "smb" : kind == Fault.Kind.LINK ? "fo0" : Group.VOLUME;
+        return new Fault(kind, subject, hangs, name());
+    }
+
+    boolean isOf(Fault.Kind other) {
+        return kind == other;
+    }
+
+    /** Whether no appliance could serve the group. */
+    boolean followsTheGroup() {
+        return this == SHARED_SERVER_FAULT || this == DAMAGED_DATA;
+    }
+}
