@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -125,6 +126,12 @@ public final class Bench implements Callable<Integer> {
             description = "instead, once, in namespaces: counts false automatic failovers under full CPU and disk load")
     private int load;
 
+    @Option(
+            names = "--faults",
+            description =
+                    "instead, and always in namespaces: a client's outage when a disk, daemon or link of the active appliance fails; needs nbdkit")
+    private boolean faults;
+
     private final Map<String, Figure> figures = new LinkedHashMap<>();
 
     private Bench() {}
@@ -162,9 +169,11 @@ public final class Bench implements Callable<Integer> {
             }
         } else if (automatic) {
             automatic();
+        } else if (faults) {
+            faults();
         } else if (load > 0) {
             add(
-                    "automatic failovers in " + load + " minutes of load",
+                    "failovers, handovers and repairs in " + load + " minutes of load",
                     "",
                     (double) Unattended.falseFailovers(Duration.ofMinutes(load)),
                     0);
@@ -229,6 +238,22 @@ public final class Bench implements Callable<Integer> {
             add(theirs, "ms", peer.outage(count), 0);
         }
         ours.forEach(name -> compare(name, theirs));
+    }
+
+    private void faults() throws IOException, InterruptedException {
+        for (int run = 1; run <= runs; run++) {
+            for (SickSite.Injury injury : SickSite.Injury.values()) {
+                String name = injury.name().toLowerCase(Locale.ROOT).replace('_', ' ');
+                System.err.println(name + ", " + run + " of " + runs);
+                try (SickSite sick = new SickSite(true, "")) {
+                    add(
+                            name + ": outage",
+                            "ms",
+                            (double) sick.outage(injury).toMillis(),
+                            injury.hangs ? 45_000 : 15_000);
+                }
+            }
+        }
     }
 
     private void automatic() throws IOException, InterruptedException {

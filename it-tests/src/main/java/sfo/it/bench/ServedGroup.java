@@ -53,10 +53,21 @@ public final class ServedGroup implements AutoCloseable {
 
     /** @param options further options of {@code sfo group create} */
     public void serve(String options) throws IOException {
+        powerOn();
+        create(options, "");
+    }
+
+    public void powerOn() throws IOException {
+        for (String appliance : appliances) {
+            lab.powerOn(appliance);
+        }
+    }
+
+    /** @param volumeOptions further options of {@code sfo cdp create} */
+    public void create(String options, String volumeOptions) throws IOException {
         StringBuilder create = new StringBuilder(
                 "group create demo --home a --address " + Lab.ADDRESS + "/24 --gateway 10.77.0.254 -y " + options);
         for (String appliance : appliances) {
-            lab.powerOn(appliance);
             create.append(
                     appliance.equals(NamespaceLab.WITNESS)
                             ? " --witness w"
@@ -65,7 +76,7 @@ public final class ServedGroup implements AutoCloseable {
         awaitAllUp();
         sfo.awaitDone("a", LIMIT, create.toString().split(" +"));
         for (List<String> words : lab.served().subList(1, lab.served().size())) {
-            sfo.must("a", words.toArray(String[]::new));
+            must("a", (String.join(" ", words) + " " + (words.contains("cdp") ? volumeOptions : "")).strip());
         }
         awaitReady("a", "b");
     }

@@ -3,13 +3,19 @@ package sfo.it.bench;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import sfo.agent.lab.NamespaceLab;
 import sfo.agent.lab.Workload;
 
 /** Measures automatic failover: how fast it is, and that a busy appliance does not set it off. */
 final class Unattended {
     private static final Duration PACE = Duration.ofMillis(10);
+
+    private static final Pattern REACTION =
+            Pattern.compile("automatic (failover|handover) of group demo|: repair \\d of |restarting failed resources");
 
     private Unattended() {}
 
@@ -57,7 +63,7 @@ final class Unattended {
         }
     }
 
-    /** The number of failovers that began while a's processors and the volume were kept busy. Even a fenced one counts. */
+    /** The number of failovers, handovers and repairs that began while a's processors and the volume were kept busy. Even a fenced one counts. */
     static long falseFailovers(Duration time) throws IOException, InterruptedException {
         try (ServedGroup site = new ServedGroup("a", "b", NamespaceLab.WITNESS)) {
             serve(site, true);
@@ -73,9 +79,9 @@ final class Unattended {
                 TimeUnit.SECONDS.sleep(time.toSeconds());
                 site.needNothingLost(client);
             }
-            return Files.readAllLines(site.lab.log("b")).stream()
-                    .filter(line -> line.contains("automatic failover of group demo: "))
-                    .count();
+            List<String> lines = new ArrayList<>(Files.readAllLines(site.lab.log("a")));
+            lines.addAll(Files.readAllLines(site.lab.log("b")));
+            return lines.stream().filter(REACTION.asPredicate()).count();
         }
     }
 }

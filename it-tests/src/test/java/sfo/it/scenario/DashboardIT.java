@@ -72,7 +72,7 @@ class DashboardIT extends LabStories {
     }
 
     private void showsTheStandby() throws IOException {
-        browser.awaitText(".verdict", "b is ready to take over demo", "Only the active appliance, a, can report");
+        browser.awaitText(".verdict", "b is ready to take over demo", "Appliance a reports that clients are served");
         browser.awaitText(".drawing .link", "Up to date");
         assertThat(browser.count(".drawing .appliance.ok")).isEqualTo(2);
         assertThat(browser.count(NEXT)).isZero();

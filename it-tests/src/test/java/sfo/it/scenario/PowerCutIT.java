@@ -213,36 +213,29 @@ class PowerCutIT {
         List<Workload> atWork = clients("records");
         awaitMore(atWork, 20);
         inside("a", "pkill", "-9", "-x", "ganesha.nfsd");
-        sfo.await("a", "the server is missed", LIMIT, status -> served(status, "NFS export"));
-        sfo.await("a", "the server runs again", LIMIT, status -> served(status, ""));
         awaitMore(atWork, 20);
+        sfo.await("a", "the server runs again", LIMIT, PowerCutIT::isServed);
         assertNothingLost(atWork);
     }
 
     @Test
     @LongTest
-    void aVolumeThatDiesIsServedAgainOnAnOperatorsWord() throws Exception {
+    void aVolumeThatDiesIsServedAgain() throws Exception {
         List<Workload> atWork = clients("records");
         awaitMore(atWork, 20);
         // the front of each volume: every write on them fails from now on
         inside("a", "pkill", "-9", "-f", "qemu-storage-daemon.*reconnect-dela[y]");
-        sfo.await("a", "the volumes are missed", LIMIT, status -> served(status, "volume "));
-        sfo.must("a", "resume", Lab.GROUP, "--reason", "its volumes died");
+        awaitMore(atWork, 20);
+        sfo.await("a", "the volumes are served again", LIMIT, PowerCutIT::isServed);
         awaitMirrors("a", "b");
-        assertThat(served(sfo.status("a"), "")).isTrue();
         awaitMore(atWork, 20);
         assertNothingLost(atWork);
     }
 
-    /** Whether {@code what} is no longer served as it was; with "", whether everything is. */
-    private static boolean served(JsonNode status, String what) {
-        List<String> wrong = new ArrayList<>();
-        Sfo.group(status).path("reasons").forEach(reason -> {
-            if (reason.path("code").asText().equals("NOT-SERVED")) {
-                wrong.add(reason.path("text").asText());
-            }
-        });
-        return what.isEmpty() ? wrong.isEmpty() : wrong.stream().anyMatch(text -> text.contains(what));
+    private static boolean isServed(JsonNode status) {
+        JsonNode group = Sfo.group(status);
+        return group.at("/health/served").asBoolean()
+                && !group.path("reasons").findValuesAsText("code").contains("NOT-SERVED");
     }
 
     @Test

@@ -118,10 +118,7 @@ class ReadOnlyDiskIT {
         assertThat(reply.exit()).as("%s", reply).isEqualTo(3);
         assertThat(reply.codes()).containsExactly("DISK-UNWRITABLE");
         assertThat(reply.json().path("reasons").path(0).path("text").asText())
-                .contains(
-                        "cannot write to " + pair.b.data(),
-                        "Read-only file system",
-                        "running services are not affected");
+                .contains("cannot write to " + pair.b.data(), "Read-only file system");
         assertThat(before.differences(pair.tree(pair.b))).isEmpty();
     }
 
