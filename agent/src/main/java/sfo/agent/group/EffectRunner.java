@@ -55,7 +55,7 @@ final class EffectRunner {
             .on(MemberEffect.OpenTargets.class, EffectRunner::openTargets)
             .on(MemberEffect.InspectMounts.class, EffectRunner::inspectMounts)
             .on(MemberEffect.CheckHealth.class, (r, e) -> r.health.poll(e))
-            .on(MemberEffect.MakeRoom.class, (r, e) -> r.around.makeRoom().get())
+            .on(MemberEffect.MakeRoom.class, (r, e) -> r.around.reserve().free())
             .on(MemberEffect.AskClaims.class, EffectRunner::askClaims)
             .on(MemberEffect.ReadSaga.class, EffectRunner::readSaga)
             .on(MemberEffect.AcceptLoss.class, (r, e) -> r.tellMirrors(new MirrorInput.AcceptLoss(e.accepted())))

@@ -21,7 +21,7 @@ import sfo.protocol.peer.PeerMessage;
  * The settings, host and services that the actors of this package depend on.
  *
  * @param storable whether the disk takes what is to be stored
- * @param makeRoom frees the disk space that is reserved for a handover
+ * @param reserve the disk space that is reserved for a handover
  * @param known told what the hello says of a group, and whether an operation is open
  * @param expiries of the certificates that the agent has loaded, by file
  * @param repaired when the journal was repaired, if it may lack something since
@@ -37,7 +37,13 @@ public record GroupEnvironment(
         BooleanSupplier storable,
         BiConsumer<Hello.GroupClaim, Boolean> known,
         Supplier<Map<Path, Instant>> expiries,
-        Supplier<CompletionStage<Void>> makeRoom) {
+        Reserve reserve) {
+
+    public interface Reserve {
+        /** Frees the space if the disk is full. */
+        CompletionStage<Void> free();
+    }
+
     /** The way to the same actors on other appliances, whatever the cluster thinks of them. Never blocks, may lose. */
     public interface Peers {
         void tell(String appliance, PeerMessage message);

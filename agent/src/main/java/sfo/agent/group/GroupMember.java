@@ -221,7 +221,7 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
                 && !forward.request().dryRun()
                 && !around.storable().getAsBoolean()) {
             ActorRef<Command> self = context.getSelf();
-            around.makeRoom().get().thenRun(() -> self.tell(new In(input)));
+            around.reserve().free().thenRun(() -> self.tell(new In(input)));
             return Effect().none();
         }
         return on(state, input);

@@ -1,5 +1,6 @@
 package sfo.it.simulate;
 
+import java.util.List;
 import sfo.protocol.model.Fault;
 
 /** A fault of an appliance that keeps running. Each lasts until it is repaired, or until everything is healed. */
@@ -17,6 +18,8 @@ enum Ailment {
     /** The server fails on every appliance. */
     SHARED_SERVER_FAULT(Fault.Kind.SERVER, false),
     DAMAGED_DATA(Fault.Kind.DAMAGE, false);
+
+    static final List<Ailment> ALL = List.of(values());
 
     private final Fault.Kind kind;
     private final boolean hangs;

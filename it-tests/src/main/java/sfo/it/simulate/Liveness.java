@@ -35,11 +35,11 @@ final class Liveness {
         if (!ready) {
             return;
         }
-        int choice = (int) (seed / 30 % (Ailment.values().length + 1));
-        if (choice == Ailment.values().length) {
+        int choice = (int) (seed / 30 % (Ailment.ALL.size() + 1));
+        if (choice == Ailment.ALL.size()) {
             stopAgent(world, group, victim);
         } else {
-            strike(world, group, victim, Ailment.values()[choice]);
+            strike(world, group, victim, Ailment.ALL.get(choice));
         }
     }
 

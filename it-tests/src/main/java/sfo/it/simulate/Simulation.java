@@ -291,7 +291,7 @@ final class Simulation {
                         .findFirst()
                         .orElse(part)
                         .ailments
-                        .strike(Ailment.values()[action.number() / 4 % Ailment.values().length]);
+                        .strike(Ailment.ALL.get(action.number() / 4 % Ailment.ALL.size()));
             case GROW -> grow(part.group);
             case MOVE -> part.types(planned(group, Requests.Planned.Kind.MOVE, World.name(action.other())));
             case ADOPT ->

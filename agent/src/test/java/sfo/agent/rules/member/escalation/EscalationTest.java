@@ -6,6 +6,7 @@ import static sfo.agent.rules.member.Voting.NOON;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -82,7 +83,8 @@ class EscalationTest {
 
     private Health health() {
         Moment now = new Moment(a.wall(), a.millis * 1_000_000, "id", Map.of(), true);
-        return MemberStatus.health(a.me, a.state, a.memory, now).get("a");
+        return Objects.requireNonNull(
+                MemberStatus.health(a.me, a.state, a.memory, now).get("a"));
     }
 
     private void release() {
