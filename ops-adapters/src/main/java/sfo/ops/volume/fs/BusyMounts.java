@@ -1,5 +1,6 @@
 package sfo.ops.volume.fs;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,17 +41,27 @@ public final class BusyMounts {
     /** Kills the processes that use the file system which is mounted there, and returns their names. */
     public static Set<String> kill(Path point) throws HostException {
         Set<String> killed = new TreeSet<>();
-        if (Mounts.at(point).isPresent()) {
+        Optional<Mounts.Mount> mounted = Mounts.at(point);
+        if (mounted.isPresent()) {
             List<Path> processes = new ArrayList<>();
             Mounts.users(point, mount -> false, processes::add);
             for (Path process : processes) {
                 long pid = Long.parseLong(String.valueOf(process.getFileName()));
-                if (pid != 1 && pid != ProcessHandle.current().pid()) {
+                if (pid != 1 && pid != ProcessHandle.current().pid() && sees(process, mounted.get())) {
                     killed.add(ProcFs.name(process));
                     ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly);
                 }
             }
         }
         return killed;
+    }
+
+    /** A process in a container may have another file system at the same path. */
+    private static boolean sees(Path process, Mounts.Mount mount) {
+        try {
+            return ProcFs.mountInfo(process).contains(" - " + mount.type() + " " + mount.source() + " ");
+        } catch (IOException exited) {
+            return false;
+        }
     }
 }

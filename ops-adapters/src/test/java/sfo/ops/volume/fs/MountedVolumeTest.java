@@ -156,6 +156,32 @@ class MountedVolumeTest extends CommandsContract<MountedVolume> {
     }
 
     @Test
+    void aRepairKillsItsUsersButNotThoseOfAnotherFileSystemAtTheSamePath() throws Exception {
+        Path point = Files.createDirectories(rig.folder.resolve("a/mounts/deep/v1"));
+        String elsewhere = "mount -t tmpfs none \"$0\" && cd \"$0\" && exec sleep 60";
+        Process stranger = new ProcessBuilder(
+                        "unshare", "--mount", "--propagation", "private", "sh", "-c", elsewhere, point.toString())
+                .start();
+        try {
+            Awaitility.await()
+                    .until(() -> Files.readSymbolicLink(Path.of("/proc/" + stranger.pid() + "/cwd"))
+                            .equals(point));
+            Facts before = inspect();
+            apply();
+            Process user =
+                    new ProcessBuilder("sleep", "60").directory(point.toFile()).start();
+
+            assertThat(BusyMounts.kill(point)).hasSize(1);
+
+            assertThat(user.waitFor()).isEqualTo(128 + 9);
+            assertThat(stranger.isAlive()).isTrue();
+            revert(before);
+        } finally {
+            stranger.destroyForcibly().waitFor();
+        }
+    }
+
+    @Test
     void aMountOfSomebodyElseWhoseNameIsNoTextIsInNobodysWay() throws Exception {
         String place = "p=\"$0/$(printf 'caf\\351')\"; ";
         rig.exec.need(call(), "sh", "-c", place + "mkdir \"$p\" && mount -t tmpfs none \"$p\"", rig.folder.toString());
