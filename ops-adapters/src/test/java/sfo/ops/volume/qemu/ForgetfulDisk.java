@@ -8,7 +8,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
@@ -39,28 +38,31 @@ public final class ForgetfulDisk {
             made.setLength(bytes);
         }
         Files.createFile(file);
-        Path listens = folder.resolve("nbdkit.pid");
-        List<String> server =
-                new ArrayList<>(List.of("nbdkit", "-f", "-P", listens.toString(), "-U", socket.toString()));
-        server.addAll(List.of("--filter=cache", "file", platter.toString(), "cache=writeback"));
-        // the socket is there a moment before it listens, and nbdfuse tries but once
-        start(server, () -> Files.exists(listens));
-        start(List.of("nbdfuse", file.toString(), "nbd+unix:///?socket=" + socket), () -> Files.size(file) == bytes);
+        try {
+            serve(bytes);
+        } catch (ConditionTimeoutException e) {
+            // Beside other tests, nbdkit has been seen to exit just after its start.
+            System.out.println(
+                    "the disk is not served, and is started again: " + Files.readString(folder.resolve("log")));
+            killDaemons();
+            serve(bytes);
+        }
         device = exec.need(call(), "losetup", "--find", "--show", file.toString())
                 .strip();
     }
 
-    /** A second time if need be: beside other tests one was seen to vanish as it began, without a word. */
-    private void start(List<String> argv, Callable<Boolean> serves) throws Exception {
-        Path log = platter.resolveSibling(argv.get(0) + ".log");
-        exec.daemon(argv, Map.of(), log);
-        try {
-            Awaitility.await().until(serves);
-        } catch (ConditionTimeoutException e) {
-            System.out.println(argv + " does not serve, and is started again; it said: " + Files.readString(log));
-            exec.daemon(argv, Map.of(), log);
-            Awaitility.await().atMost(Duration.ofMinutes(1)).until(serves);
-        }
+    private void serve(long bytes) throws HostException, IOException {
+        Path log = platter.resolveSibling("log");
+        Path pid = platter.resolveSibling("nbdkit.pid");
+        Files.deleteIfExists(pid);
+        Files.deleteIfExists(socket);
+        List<String> server = new ArrayList<>(List.of("nbdkit", "-f", "-P", pid.toString(), "-U", socket.toString()));
+        server.addAll(List.of("--filter=cache", "file", platter.toString(), "cache=writeback"));
+        exec.daemon(server, Map.of(), log);
+        // The socket exists a moment before it listens, and nbdfuse tries only once.
+        Awaitility.await().until(() -> Files.exists(pid));
+        exec.daemon(List.of("nbdfuse", file.toString(), "nbd+unix:///?socket=" + socket), Map.of(), log);
+        Awaitility.await().until(() -> Files.size(file) == bytes);
     }
 
     /** Copies what a power cut would leave now. */
@@ -76,6 +78,12 @@ public final class ForgetfulDisk {
 
     /** SIGKILL of the cache, and whatever the kernel still holds for the device is thrown away with it. */
     public void cutPower() throws HostException {
+        killDaemons();
+        exec.run(call(), "losetup", "--detach", device);
+        exec.run(call(), "umount", "--lazy", file.toString());
+    }
+
+    private void killDaemons() {
         for (String tool : List.of("nbdkit", "nbdfuse")) {
             try (Stream<ProcessHandle> all = ProcessHandle.allProcesses()) {
                 all.filter(p -> isOurs(p, tool)).forEach(ProcessHandle::destroyForcibly);
@@ -86,8 +94,6 @@ public final class ForgetfulDisk {
                 return all.noneMatch(p -> isOurs(p, "nbdkit") || isOurs(p, "nbdfuse"));
             }
         });
-        exec.run(call(), "losetup", "--detach", device);
-        exec.run(call(), "umount", "--lazy", file.toString());
     }
 
     private boolean isOurs(ProcessHandle process, String tool) {
