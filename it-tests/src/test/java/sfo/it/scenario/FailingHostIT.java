@@ -49,7 +49,7 @@ class FailingHostIT {
         try (SickSite sick = new SickSite(true, "")) {
             ServedGroup site = sick.site;
             sick.outage(injury);
-            atSwitch(site, "ip link set p0a up; tc qdisc replace dev p0a root pfifo");
+            atSwitch(site, "ip link set p0a up; tc qdisc replace dev p0a root pfifo limit 1000");
             site.sh("a", "pkill -CONT -x java");
             site.awaitAllUp();
             site.awaitVote("b", "a");
