@@ -59,6 +59,8 @@ public final class SickSite implements AutoCloseable {
 
     public final ServedGroup site;
 
+    private boolean agentStopped;
+
     /** @param automatic whether the group has a witness, a lease and automatic failover */
     public SickSite(boolean automatic, String volumeOptions) throws IOException {
         site = automatic ? new ServedGroup("a", "b", NamespaceLab.WITNESS) : new ServedGroup("a", "b");
@@ -84,6 +86,7 @@ public final class SickSite implements AutoCloseable {
     }
 
     public void inflict(Injury injury) throws IOException {
+        agentStopped |= injury == Injury.HUNG_AGENT;
         if (injury.script.contains(" p0a ")) {
             site.run(site.lab.atSwitch(List.of(injury.script.split(" ", -1))));
         } else {
@@ -106,7 +109,11 @@ public final class SickSite implements AutoCloseable {
     }
 
     @Override
-    public void close() {
-        site.close();
+    public void close() throws IOException {
+        try (site) {
+            if (agentStopped) {
+                site.lab.thaw("a"); // Its launcher has stopped too, and would outlive the lab.
+            }
+        }
     }
 }
