@@ -22,6 +22,8 @@ import sfo.protocol.model.AutoService;
 import sfo.protocol.model.AutoService.Retention;
 import sfo.protocol.model.AutoService.Selection;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.Fault;
+import sfo.protocol.model.Health;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
@@ -109,7 +111,8 @@ class MetricsTest {
                 reasons,
                 Optional.empty(),
                 Optional.of(new Drill(
-                        "g1", self, Drill.Outcome.FAILED, Instant.ofEpochSecond(900), 2500, List.of(), List.of())));
+                        "g1", self, Drill.Outcome.FAILED, Instant.ofEpochSecond(900), 2500, List.of(), List.of())),
+                Optional.of(new Health(false, List.of(Fault.Kind.DISK.fails("tank", "it is missing")), "", "")));
         List<Views.MemberView> members = List.of(
                 new Views.MemberView("a", "", "up", true, true, Optional.empty()),
                 new Views.MemberView("b", "", "up", false, false, Optional.empty()));
@@ -142,6 +145,12 @@ class MetricsTest {
                 .results()
                 .map(match -> match.group(1))
                 .toList();
+    }
+
+    @Test
+    void aStandbyReportsTheFaultOfTheActiveAppliance() {
+        assertThat(samples(renderOn("b", RESYNCING, List.of())))
+                .contains("sfo_group_served{group=g1} 0.0", "sfo_group_fault{group=g1,resource=disk:tank} 1.0");
     }
 
     @Test
