@@ -39,6 +39,9 @@ final class Hands {
     private final Part part;
     private final World world;
     private final Map<String, Facts> before = new TreeMap<>();
+    /** By saga, the host as its failed rollback left it. */
+    private final Map<String, Map<String, Facts>> leftOver = new TreeMap<>();
+
     private final Map<String, Facts> host = new TreeMap<>();
     private final Map<String, Long> busyUntil = new HashMap<>();
     private final List<Command> commands = new ArrayList<>();
@@ -386,14 +389,30 @@ final class Hands {
         }
     }
 
-    /** I2: undone is as before. */
+    /** I2: undone is as before. What an earlier, failed rollback left to the operator was there before. */
     void ended(String id, SagaState state) {
-        if (state.ended().orElseThrow().outcome() == SagaEvent.Outcome.UNDONE
+        SagaEvent.Outcome outcome = state.ended().orElseThrow().outcome();
+        leftOver.remove(id);
+        if (outcome == SagaEvent.Outcome.NEEDS_ATTENTION) {
+            leftOver.put(id, Map.copyOf(host));
+        } else if (outcome == SagaEvent.Outcome.UNDONE
                 && commands.stream().noneMatch(c -> c.tag.startsWith(id + "/") && !c.ended)
-                && !host.equals(before)) {
+                && !withoutLeftOvers().equals(before)) {
             throw new World.Violation(
                     "I2", part.name + " " + id + " is undone, and the host is " + host + ", not " + before);
         }
+    }
+
+    private Map<String, Facts> withoutLeftOvers() {
+        Map<String, Facts> rest = new TreeMap<>(host);
+        for (Map<String, Facts> left : leftOver.values()) {
+            left.forEach((title, facts) -> {
+                if (rest.remove(title, facts) && before.containsKey(title)) {
+                    rest.put(title, before.get(title));
+                }
+            });
+        }
+        return rest;
     }
 
     private void endOrphans(String id, Step step) {
@@ -412,6 +431,7 @@ final class Hands {
         units.powerCut();
         commands.clear();
         busyUntil.clear();
+        leftOver.clear();
         host.clear();
         host.putAll(before);
         changed();

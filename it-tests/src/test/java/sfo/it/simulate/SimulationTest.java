@@ -130,7 +130,8 @@ class SimulationTest {
                 2_025_952_135L,
                 3_525_952_348L,
                 2_077_001_052L,
-                1_077_000_421L
+                1_077_000_421L,
+                1_201_842_150L
             })
     void schedulesThatOnceFailedHold(long seed) {
         assertThat(Simulation.run(new Core(), seed).violation()).isEmpty();
