@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import sfo.agent.lab.NamespaceLab;
 import sfo.agent.lab.Workload;
 
@@ -26,6 +25,9 @@ public final class SickSite implements AutoCloseable {
             losetup --detach $device
             ln -s $device FOLDER/NAME
             """;
+
+    /** The acknowledged writes that an injury could lose. */
+    private static final int WRITES_BEFORE = 100;
 
     private static final String CORE = "$(pgrep -f '^qemu-storage-daemon.*/core.pid')";
     private static final String FRONT = "$(pgrep -f '^qemu-storage-daemon.*/front.pid')";
@@ -98,11 +100,13 @@ public final class SickSite implements AutoCloseable {
     public Duration outage(Injury injury) throws IOException, InterruptedException {
         try (Workload client = site.lab.nfsClient("n", injury.name(), Duration.ofMillis(20))) {
             client.start();
-            TimeUnit.SECONDS.sleep(2); // until heartbeats have reported the client's connection
+            while (client.log().count() < WRITES_BEFORE) {
+                site.awaitWrite(client);
+            }
             long began = System.nanoTime();
             inflict(injury);
             site.awaitServedBy(injury.survivor);
-            TimeUnit.SECONDS.sleep(1); // so that the next success is not that of a write from before the injury
+            site.awaitWrite(client); // This one may have begun before the injury; the next one cannot.
             site.needNothingLost(client);
             return client.log().longestGap(began);
         }
