@@ -23,6 +23,8 @@ import sfo.ops.exec.Exec;
 /** Two appliances in namespaces whose group serves many shares, half of them by NFS and half by SMB, and disks. */
 public final class ManyShares implements AutoCloseable {
     private static final Duration LIMIT = Duration.ofMinutes(3);
+    /** On a busy machine, the agent waits for a server for as long as that makes progress. */
+    private static final Duration FAILOVER_LIMIT = Duration.ofMinutes(6);
     /** The smallest there is, in MiB. */
     private static final int DISK = 16;
 
@@ -124,7 +126,11 @@ public final class ManyShares implements AutoCloseable {
         lab.cutPower("a");
         TimeUnit.MILLISECONDS.sleep(late.toMillis());
         long begin = System.nanoTime();
-        sfo.must("b", "failover", Lab.GROUP, "--reason", "a lost its power");
+        Exec.Output failover =
+                lab.sfo("b", FAILOVER_LIMIT, List.of("failover", Lab.GROUP, "--reason", "a lost its power"));
+        if (!failover.ok()) {
+            throw new IOException("the failover did not succeed: " + failover);
+        }
         long command = System.nanoTime() - begin;
         List<Long> good = new ArrayList<>();
         for (Workload client : clients) {

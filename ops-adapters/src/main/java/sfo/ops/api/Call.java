@@ -25,6 +25,14 @@ public record Call(String tag, long deadlineNanos, Consumer<String> progress) {
         return left().compareTo(limit) <= 0 ? this : new Call(tag, System.nanoTime() + limit.toNanos(), progress);
     }
 
+    /**
+     * The same, with another second for each of these requests. It is for a series that ends at the first request that times
+     * out, so that a slow server is waited for while it answers.
+     */
+    public Call forSeriesOf(int requests) {
+        return new Call(tag, deadlineNanos + Duration.ofSeconds(requests).toNanos(), progress);
+    }
+
     /** What is left; never negative. */
     public Duration left() {
         return Duration.ofNanos(Math.max(0, deadlineNanos - System.nanoTime()));

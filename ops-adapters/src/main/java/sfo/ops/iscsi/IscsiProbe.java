@@ -50,7 +50,9 @@ public final class IscsiProbe {
                             }
                             return silent;
                         },
-                        call);
+                        call.forSeriesOf(targets.stream()
+                                .mapToInt(target -> target.luns().size())
+                                .sum()));
     }
 
     private static void ask(

@@ -66,10 +66,10 @@ public final class NfsProbe {
             }
         }
         if (!open.isEmpty()) {
-            said.putAll(Namespace.of(group).call(() -> session(address, open, call), call));
+            said.putAll(Namespace.of(group).call(() -> session(address, open, call), call.forSeriesOf(open.size())));
         }
         if (!local.isEmpty()) {
-            said.putAll(Namespace.of(group).call(() -> session(LOOPBACK, local, call), call));
+            said.putAll(Namespace.of(group).call(() -> session(LOOPBACK, local, call), call.forSeriesOf(local.size())));
         }
         return said;
     }

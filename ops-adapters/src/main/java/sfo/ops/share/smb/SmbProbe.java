@@ -56,10 +56,12 @@ public final class SmbProbe {
                 .filter(s -> !reachable || !s.clients().isEmpty())
                 .toList();
         if (!open.isEmpty()) {
-            said.putAll(Namespace.of(group).call(() -> session(group, address, open, lookUp, call), call));
+            said.putAll(Namespace.of(group)
+                    .call(() -> session(group, address, open, lookUp, call), call.forSeriesOf(open.size())));
         }
         if (!local.isEmpty()) {
-            said.putAll(Namespace.of(group).call(() -> session(group, LOOPBACK, local, lookUp, call), call));
+            said.putAll(Namespace.of(group)
+                    .call(() -> session(group, LOOPBACK, local, lookUp, call), call.forSeriesOf(local.size())));
         }
         return said;
     }
