@@ -1,5 +1,7 @@
 package sfo.ops.network;
 
+import com.sun.jna.LastErrorException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -9,7 +11,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
-import sfo.protocol.model.FailoverInterface;
+import sfo.ops.network.nft.LeaseElements;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.IsolationLease;
@@ -17,7 +19,7 @@ import sfo.protocol.plan.Resource.IsolationLease;
 /**
  * The isolation lease: per interface a table of the netdev family in the group host, whose two chains, where frames of any
  * protocol come in from the device and go out to it, drop all of them unless the one element of a set is there. That has a
- * timeout: the kernel takes it away by itself. A renewal is one process, {@code nft}.
+ * timeout: the kernel takes it away by itself. {@link LeaseElements} renews it.
  */
 final class LeaseAdapter implements Adapter<IsolationLease> {
     private final Exec exec;
@@ -118,25 +120,24 @@ final class LeaseAdapter implements Adapter<IsolationLease> {
             return;
         }
         boolean runs = written.getOrDefault(group.name(), Long.MIN_VALUE / 2) - System.nanoTime() > 0;
-        StringBuilder script = new StringBuilder();
-        for (FailoverInterface slot : group.interfaces()) {
-            // one that ran out meanwhile is not there, and all of it fails: a renewal that is late revives nothing
-            script.append(
-                    runs
-                            ? "delete element " + element(slot.slot(), "") + "\n"
-                            : "flush set " + table(slot.slot()) + " open\n");
-            script.append(added(slot.slot(), nanos));
-        }
-        Exec.Output renewed = nft(host, script.toString(), call);
-        if (renewed.ok()) {
+        written.remove(group.name());
+        if (host.call(() -> renew(group, nanos, runs), call)) {
             written.put(group.name(), nanos);
-        } else {
-            written.remove(group.name());
-            if (!isMissing(renewed)) {
-                throw new HostException("nft failed to renew the isolation lease in " + host + ": "
-                        + renewed.err().strip());
-            }
         }
+    }
+
+    /** Returns false if an interface or its table does not exist, as before the plan has created them. */
+    private static boolean renew(GroupDefinition group, long until, boolean running) throws HostException {
+        Map<String, Integer> indexes = new HashMap<>();
+        try {
+            group.interfaces().forEach(slot -> indexes.put(slot.slot(), Libc.if_nametoindex(slot.slot())));
+        } catch (LastErrorException e) {
+            if (e.getErrorCode() == Libc.ENODEV) {
+                return false;
+            }
+            throw new HostException("cannot renew the isolation lease: " + Libc.words(e), e);
+        }
+        return LeaseElements.renew(indexes, until, running);
     }
 
     private Exec.Output nft(Namespace host, String script, Call call) throws HostException {
@@ -149,7 +150,7 @@ final class LeaseAdapter implements Adapter<IsolationLease> {
     }
 
     private static String table(String slot) {
-        return "netdev lease_" + slot;
+        return "netdev " + LeaseElements.table(slot);
     }
 
     private static String element(String slot, String timeout) {

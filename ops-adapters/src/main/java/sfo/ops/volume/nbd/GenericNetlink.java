@@ -49,6 +49,10 @@ public final class GenericNetlink {
             return put(type, buffer(bytes.length + 1).put(bytes).put((byte) 0));
         }
 
+        public Attributes bytes(int type, byte[] value) {
+            return put(type, buffer(value.length).put(value));
+        }
+
         public Attributes nested(int type, Attributes inner) {
             return put(type, buffer(inner.all.position()).put(inner.bytes()));
         }

@@ -17,6 +17,7 @@ import java.time.Duration;
 public final class KernelSocket implements AutoCloseable {
     private static final int AF_UNIX = 1;
     private static final int AF_NETLINK = 16;
+    private static final int NETLINK_NETFILTER = 12;
     private static final int NETLINK_GENERIC = 16;
     private static final int SOCK_STREAM = 1;
     private static final int SOCK_RAW = 3;
@@ -57,6 +58,10 @@ public final class KernelSocket implements AutoCloseable {
         return new KernelSocket(opened(AF_NETLINK, SOCK_RAW, NETLINK_GENERIC));
     }
 
+    public static KernelSocket netfilter() throws IOException {
+        return new KernelSocket(opened(AF_NETLINK, SOCK_RAW, NETLINK_NETFILTER));
+    }
+
     /** @throws IOException if nobody listens there */
     public static KernelSocket unix(Path path) throws IOException {
         byte[] name = path.toString().getBytes(StandardCharsets.UTF_8);
@@ -81,7 +86,7 @@ public final class KernelSocket implements AutoCloseable {
     }
 
     /** How long it waits for what it receives; zero: for ever. Whoever goes on with it has the same patience. */
-    void patience(Duration limit) throws IOException {
+    public void patience(Duration limit) throws IOException {
         ByteBuffer time = ByteBuffer.allocate(2 * Long.BYTES).order(ByteOrder.nativeOrder());
         time.putLong(limit.toSeconds()).putLong(limit.toNanosPart() / 1000);
         try {
@@ -91,7 +96,7 @@ public final class KernelSocket implements AutoCloseable {
         }
     }
 
-    void send(byte[] message) throws IOException {
+    public void send(byte[] message) throws IOException {
         try {
             C.send(fd, message, new NativeLong(message.length), 0);
         } catch (LastErrorException e) {
@@ -109,7 +114,7 @@ public final class KernelSocket implements AutoCloseable {
     }
 
     /** One message. */
-    ByteBuffer receive() throws IOException {
+    public ByteBuffer receive() throws IOException {
         return received(1 << 16, 0);
     }
 
