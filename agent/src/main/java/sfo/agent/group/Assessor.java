@@ -68,6 +68,11 @@ final class Assessor {
     /** When each appliance last answered a probe. */
     private final Map<String, PeerResponse> answers = new ConcurrentHashMap<>();
 
+    /** The last probe of each appliance that the agent started by itself. */
+    private final Map<String, Watch> watches = new ConcurrentHashMap<>();
+
+    private record Watch(long version, long began, Instant at, CompletionStage<Probes> wires) {}
+
     Assessor(GroupEnvironment around) {
         this.around = around;
     }
@@ -81,13 +86,19 @@ final class Assessor {
     CompletionStage<Assessment> assess(
             MemberEffect.Assess ask, Supplier<Optional<PeerResponse>> lastSign, List<EvidenceView> evidence) {
         GroupDefinition known = ask.known();
-        Instant began = Instant.now();
-        CompletableFuture<Optional<DossierView>> dossier = ask.prove()
-                ? prove(known, ask.from(), lastSign, evidence)
+        Optional<Watch> recent = Optional.ofNullable(watches.get(ask.from()))
+                .filter(watch -> watch.version() == known.version()
+                        && !Finding.OFF.isIn(evidence)
+                        && LivenessRules.isRecent(watch.began(), lastSign.get(), System.nanoTime()));
+        Instant began = recent.map(Watch::at).orElseGet(Instant::now);
+        CompletableFuture<Optional<DossierView>> dossier = !ask.prove()
+                ? CompletableFuture.completedFuture(Optional.empty())
+                : recent.map(watch -> reuse(watch, known, ask.from(), lastSign, evidence))
+                        .orElseGet(() -> prove(known, ask.from(), lastSign, evidence))
                         .thenApply(Optional::of)
-                        .toCompletableFuture()
-                : CompletableFuture.completedFuture(Optional.empty());
-        CompletionStage<Void> asked = ask.prove() ? questionsAreOut() : CompletableFuture.completedFuture(null);
+                        .toCompletableFuture();
+        CompletionStage<Void> asked =
+                ask.prove() && recent.isEmpty() ? questionsAreOut() : CompletableFuture.completedFuture(null);
         CompletionStage<List<String>> lacking =
                 asked.thenCompose(now -> around.runner().blocking(() -> lacks(served(ask, known))));
         CompletionStage<Optional<Reason>> fence = fence(ask, lastSign);
@@ -297,6 +308,32 @@ final class Assessor {
                                 .isEmpty());
     }
 
+    /** The same as {@link #prove}, and a failover that starts now or very soon can use its answers. */
+    CompletionStage<DossierView> watch(
+            GroupDefinition group,
+            String from,
+            Supplier<Optional<PeerResponse>> lastSign,
+            List<EvidenceView> evidence) {
+        long began = System.nanoTime();
+        Watch watch = new Watch(group.version(), began, Instant.now(), ask(group, from, lastSign, began));
+        watches.put(from, watch);
+        return watch.wires().thenApply(wires -> judge(from, wires, evidence, lastSign.get(), began));
+    }
+
+    /** Only silence is reused. Anything else is asked again. */
+    private CompletionStage<DossierView> reuse(
+            Watch watch,
+            GroupDefinition group,
+            String from,
+            Supplier<Optional<PeerResponse>> lastSign,
+            List<EvidenceView> evidence) {
+        return watch.wires()
+                .thenApply(wires -> judge(from, wires, evidence, lastSign.get(), watch.began()))
+                .thenCompose(dossier -> Verdict.DEAD.isOf(dossier)
+                        ? CompletableFuture.completedFuture(dossier)
+                        : prove(group, from, lastSign, evidence));
+    }
+
     /** @param evidence on its death that is there already */
     CompletionStage<DossierView> prove(
             GroupDefinition group,
@@ -304,6 +341,19 @@ final class Assessor {
             Supplier<Optional<PeerResponse>> lastSign,
             List<EvidenceView> evidence) {
         long began = System.nanoTime();
+        return ask(group, from, lastSign, began)
+                .thenApply(wires -> judge(from, wires, evidence, lastSign.get(), began));
+    }
+
+    private static DossierView judge(
+            String from, Probes wires, List<EvidenceView> evidence, Optional<PeerResponse> lastSign, long began) {
+        List<EvidenceView> others = new ArrayList<>(evidence);
+        others.add(heartbeats(lastSign, began));
+        return LivenessRules.judge(from, others, wires.probes(), wires.witnesses());
+    }
+
+    private CompletionStage<Probes> ask(
+            GroupDefinition group, String from, Supplier<Optional<PeerResponse>> lastSign, long began) {
         Optional<Settings.Peer> known = peer(from);
         if (known.isEmpty()) {
             return CompletableFuture.failedFuture(new HostException("peer " + from + " is not in the settings file"));
@@ -333,9 +383,7 @@ final class Assessor {
                         witnesses.addAll(wire.join().witnesses());
                     }
                     probes.add(onSameWire(answer, probes));
-                    List<EvidenceView> others = new ArrayList<>(evidence);
-                    others.add(heartbeats(lastSign.get(), began));
-                    return LivenessRules.judge(from, others, probes, witnesses);
+                    return new Probes(probes, witnesses);
                 });
     }
 

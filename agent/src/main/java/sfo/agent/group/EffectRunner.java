@@ -174,7 +174,7 @@ final class EffectRunner {
     /** An inconclusive probe is repeated once, so that a brief fault of this host does not withdraw a proof. */
     private void probe(MemberEffect.Probe a, boolean again) {
         Instant began = Instant.now();
-        assessor.prove(a.group(), a.appliance(), () -> lastSign(a.appliance()), withTold(List.of(), a.appliance()))
+        assessor.watch(a.group(), a.appliance(), () -> lastSign(a.appliance()), withTold(List.of(), a.appliance()))
                 .whenComplete((dossier, error) -> {
                     if (again && (error != null || Verdict.UNKNOWN.isOf(dossier))) {
                         probe(a, false);

@@ -19,7 +19,21 @@ public final class LivenessRules {
     /** Longer than the words of one that lives are apart, on a busy machine too. */
     private static final Duration APART = Duration.ofSeconds(3);
 
+    /** Less than an appliance needs to boot. */
+    private static final Duration PROBE_REUSE = Duration.ofMillis(1_500);
+
     private LivenessRules() {}
+
+    /**
+     * Whether a failover may use the silence that a probe has found, instead of probing again. An appliance that returns just
+     * after a probe is not noticed either way; the plan's check for a duplicate address follows in both cases.
+     *
+     * @param began when the probe started, by the monotonic clock
+     */
+    public static boolean isRecent(long began, Optional<PeerResponse> lastSign, long now) {
+        return now - began < PROBE_REUSE.toNanos()
+                && lastSign.filter(sign -> sign.isAfter(began)).isEmpty();
+    }
 
     /** What one channel showed. */
     public enum Heard {

@@ -22,6 +22,7 @@ import sfo.agent.rules.member.election.Claims;
 import sfo.agent.rules.member.election.ElectionMachine;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.agent.rules.member.liveness.PeerState;
 import sfo.agent.rules.member.serving.Sagas;
 import sfo.agent.rules.readiness.FenceRules;
 import sfo.agent.rules.readiness.SpareRules;
@@ -143,7 +144,8 @@ public final class FailoverMachine {
         // What the saga inspects ahead of time would be out of date after fencing.
         if (!options().dryRun() && !mustFence(from)) {
             Claim next = claims.next();
-            sagas.prepare(sagas.planFailover(context.definition(), from, next, options()), next, PREPARE_DELAY);
+            Duration delay = liveness.state(from) == PeerState.DOWN ? Duration.ZERO : PREPARE_DELAY;
+            sagas.prepare(sagas.planFailover(context.definition(), from, next, options()), next, delay);
         }
     }
 
