@@ -181,10 +181,14 @@ public final class PublicInterface {
         Stream.of(type.getInterfaces()).forEach(parent -> members.add("implements " + parent.getName()));
         Stream.of(type.getConstructors()).forEach(constructor -> members.add(constructor.toGenericString()));
         Stream.of(type.getFields()).forEach(field -> members.add(field.toGenericString()));
-        Stream.of(type.getDeclaredMethods())
+        // A method that moves to a supertype can still be called and overridden.
+        Stream.concat(
+                        Stream.of(type.getDeclaredMethods()),
+                        Stream.of(type.getMethods()).filter(method -> classes.contains(method.getDeclaringClass())))
                 .filter(method -> Modifier.isPublic(method.getModifiers()) && !method.isSynthetic())
                 .filter(method -> !method.getName().matches("equals|hashCode|toString|valueOf"))
-                .forEach(method -> members.add(method.toGenericString()));
+                .forEach(method -> members.add(method.toGenericString()
+                        .replace(method.getDeclaringClass().getName() + ".", "")));
         for (String member : members) {
             lines.add(type.getName() + ": "
                     + member.replace(type.getName() + ".", "")

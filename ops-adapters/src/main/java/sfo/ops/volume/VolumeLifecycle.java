@@ -1,0 +1,71 @@
+package sfo.ops.volume;
+
+import java.nio.file.Path;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.protocol.control.ExistingData;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.Volume;
+
+/** The part of a {@link Mirror} that checks, creates and destroys backings. */
+public interface VolumeLifecycle {
+    /**
+     * Throws if {@link #create} would refuse the backing. Changes nothing.
+     *
+     * @param wipe whether existing data may be erased
+     */
+    default void checkBacking(String group, Volume volume, boolean wipe, Call call) throws HostException {}
+
+    /** Throws unless the backing is the disk that this appliance has recorded for the volume. */
+    default void verifyBacking(String group, Volume volume, Call call) throws HostException {}
+
+    /** Erases the signatures on an unused backing. Leaves an intact replica of this volume alone. */
+    default void wipeBacking(String group, Volume volume, Call call) throws HostException {}
+
+    /** See {@link ExistingVolumes#inspect}. The engine need not be chosen yet. */
+    default ExistingData inspectExisting(String group, String volume, Path device, Claim claim, Call call)
+            throws HostException {
+        return existing().inspect(group, volume, device, claim, call);
+    }
+
+    /** Whether the volume is defined with another engine than the one that still runs it here. */
+    default boolean isConverting(String group, Volume volume) throws HostException {
+        return false;
+    }
+
+    /** Creates this volume from existing data. */
+    default ExistingVolumes existing(Volume volume) throws HostException {
+        return existing();
+    }
+
+    /** Creates volumes from existing data. */
+    default ExistingVolumes existing() throws HostException {
+        throw new HostException("--keep-data needs the built-in mirror, which this appliance does not have");
+    }
+
+    default DrbdProvider drbdProvider() throws HostException {
+        throw new HostException("this appliance cannot create DRBD resources");
+    }
+
+    /** Throws if {@link #recover} would not find the volume. Changes nothing. */
+    default void checkRecoverable(String group, Volume volume, Call call) throws HostException {}
+
+    /** Takes over a volume whose data is intact but whose record was lost. Never formats. */
+    default void recover(String group, Volume volume, Call call) throws HostException {
+        adopt(group, volume, call);
+    }
+
+    /** Makes the backing (a sparse file of the volume's size; a device must be large enough) and the record NEW. */
+    void create(String group, Volume volume, Call call) throws HostException;
+
+    /** As {@link #create}, where it is served first: what is there already becomes the volume, if its kind allows that. */
+    default void adopt(String group, Volume volume, Call call) throws HostException {
+        create(group, volume, call);
+    }
+
+    /** Puts the file system on a volume that is primary and has none; refused if it has something on it. */
+    void format(String group, Volume volume, Call call) throws HostException;
+
+    /** Ends the daemons and forgets the record; a backing file of ours is removed. Refused while it is primary. */
+    void destroy(String group, Volume volume, Call call) throws HostException;
+}
