@@ -103,7 +103,7 @@ class CommandRunnerTest {
             group set g1                            | nothing to change       | -m MAC
             group set g1 -m auto --slot fo7         | "fo7"                   | one of fo0
             group set g1 --lease soon               | "soon"                  | a number of seconds
-            group set g1 --lease 3                  | "3"                     | 4 to 120
+            group set g1 --lease 1                  | "1"                     | 2 to 120
             group set g1 --witness x                | "x"                     | one of b, a
             group set g1 --witness a                | "a"                     | members already vote
             group set g1 --no-witness w             | "w"                     | has none

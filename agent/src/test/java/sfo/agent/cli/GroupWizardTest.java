@@ -101,8 +101,8 @@ class GroupWizardTest {
 
     @Test
     void aLeaseIsGivenInSecondsWithinItsBounds() {
-        assertThat(script.types(agent, COMPLETE + " --lease 3")).isEqualTo(2);
-        assertThat(script.err.toString()).contains("lease \"3\": expected 4 to 120 seconds");
+        assertThat(script.types(agent, COMPLETE + " --lease 1")).isEqualTo(2);
+        assertThat(script.err.toString()).contains("lease \"1\": expected 2 to 120 seconds");
         assertThat(agent.asked).isEmpty();
         assertThat(script.types(agent, COMPLETE + " --lease 10")).isZero();
         assertThat(made().lease()).contains(new Lease(10));

@@ -23,7 +23,7 @@ final class Unattended {
         if (fence) {
             site.withDummyFences();
         }
-        site.serve(fence ? "" : "--lease 4");
+        site.serve(fence ? "" : "--lease 2");
         site.must("a", "group set demo --auto-failover on");
         site.awaitVote("a", "b");
     }

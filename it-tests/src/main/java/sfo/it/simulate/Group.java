@@ -98,15 +98,20 @@ final class Group {
                     group.on(new Terms(
                             votes ? List.of(World.name(members)) : List.of(),
                             random.nextInt(3) == 0
-                                    ? Optional.of(new Lease(4 + random.nextInt(3)))
+                                    ? Optional.of(new Lease(shortestLease(seed) + random.nextInt(3)))
                                     : Optional.empty()))));
         }
         return List.copyOf(all);
     }
 
+    private static int shortestLease(long seed) {
+        return seed >= World.FIRST_WITH_SHORT_LEASES ? 2 : 4;
+    }
+
     /** With a lease, fence devices or both. */
     private static GroupDefinition automatic(GroupDefinition group, World world, long seed) {
-        Optional<Lease> lease = Optional.of(new Lease(4 + (int) (seed / 6 % 3))).filter(any -> seed % 3 != 1);
+        Optional<Lease> lease = Optional.of(new Lease(shortestLease(seed) + (int) (seed / 6 % 3)))
+                .filter(any -> seed % 3 != 1);
         return group.on(new Terms(world.witness ? List.of(world.witnessName) : List.of(), lease))
                 .withAutoFailover(Optional.of(AutoFailover.on(world.wall())));
     }

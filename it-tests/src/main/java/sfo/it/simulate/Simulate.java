@@ -29,7 +29,8 @@ public final class Simulate implements Callable<Integer> {
                     + World.FIRST_AUTOMATIC + " on fail over automatically. Add " + World.WITH_UNITS_AND_DRILLS
                     + " to the last two for units and drills. From " + World.FIRST_INTERRUPTED
                     + " on, faults strike during operations, and from " + World.FIRST_WITH_AILMENTS
-                    + " on, disks, daemons and links fail")
+                    + " on, disks, daemons and links fail. From " + World.FIRST_WITH_SHORT_LEASES
+                    + " on, leases are short too")
     private long seed = System.nanoTime() & 0xffffff;
 
     @Option(

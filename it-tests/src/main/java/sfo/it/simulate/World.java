@@ -24,6 +24,7 @@ final class World {
     static final long FIRST_AUTOMATIC = 3_000_000_000L;
     static final long FIRST_INTERRUPTED = 4_000_000_000L;
     static final long FIRST_WITH_AILMENTS = 5_000_000_000L;
+    static final long FIRST_WITH_SHORT_LEASES = 6_000_000_000L;
     static final long WITH_UNITS_AND_DRILLS = 500_000_000L;
     /** Of every 500 automatic schedules, those from this one on start with agents that lack the vote. */
     static final long WITH_TIMING_RULE = 400;

@@ -37,7 +37,11 @@ public enum Feature {
     /** The agent stores and starts a group's systemd units. */
     UNITS,
     /** The agent stores and applies {@link ServerSettings}. */
-    SERVER_SETTINGS;
+    SERVER_SETTINGS,
+    /** On managed DRBD, the agent holds writes, changes its peer, takes snapshots and converts volumes. */
+    DRBD_ENGINE,
+    /** The agent accepts a lease that {@linkplain Lease#isShort is short}, and confirms it at once. */
+    SHORT_LEASE;
 
     /** The names of all features of this build. */
     public static List<String> supported() {

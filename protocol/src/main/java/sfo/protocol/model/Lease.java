@@ -1,17 +1,28 @@
 package sfo.protocol.model;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
+
 /**
  * A holder's interface passes frames no longer than {@code seconds} after a majority of the voters, itself among them,
  * last confirmed its claim.
  */
 public record Lease(int seconds) {
-    private static final int SHORTEST = 4;
+    private static final int SHORTEST = 2;
+    /** The shortest lease that one confirmation a second can sustain, and that version 0.1.0 accepts. */
+    private static final int SHORTEST_ORDINARY = 4;
+
     private static final int LONGEST = 120;
 
-    /** @throws Invalid unless 4 to 120: a confirmation comes each second, and a failover waits for all of it */
+    /** @throws Invalid unless 2 to 120 */
     public Lease {
         if (seconds < SHORTEST || seconds > LONGEST) {
             throw new Invalid("lease", seconds, SHORTEST + " to " + LONGEST + " seconds");
         }
+    }
+
+    /** Whether it needs two confirmations a second, each given at once. */
+    @JsonIgnore
+    public boolean isShort() {
+        return seconds < SHORTEST_ORDINARY;
     }
 }

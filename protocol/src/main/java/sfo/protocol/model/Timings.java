@@ -1,6 +1,8 @@
 package sfo.protocol.model;
 
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 
 /**
  * The timings on which safety depends. They are part of the peer protocol, because every member relies on the others
@@ -53,7 +55,8 @@ public final class Timings {
 
     /** How long a voter waits for a lease to expire. The margin covers clock drift and the kernel's timer. */
     public static Duration leaseWait(Duration lease) {
-        return lease.plusSeconds(1).plus(lease.dividedBy(20));
+        Duration margin = Collections.min(List.of(Duration.ofSeconds(1), lease.dividedBy(4)));
+        return lease.plus(margin).plus(lease.dividedBy(20));
     }
 
     static {

@@ -21,5 +21,7 @@ class TimingsTest {
                         .map(Duration::toSeconds))
                 .containsExactly(3L, 4L, 10L, 15L);
         assertThat(Timings.leaseWait(Duration.ofSeconds(5))).isEqualTo(Duration.ofMillis(6_250));
+        assertThat(Timings.leaseWait(Duration.ofSeconds(4))).isEqualTo(Duration.ofMillis(5_200));
+        assertThat(Timings.leaseWait(Duration.ofSeconds(2))).isEqualTo(Duration.ofMillis(2_600));
     }
 }

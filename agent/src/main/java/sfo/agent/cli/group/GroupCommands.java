@@ -180,7 +180,7 @@ public final class GroupCommands extends CommandGroup {
         @Option(
                 names = "--lease",
                 paramLabel = "SECONDS|off",
-                description = "Set the isolation lease to 4 to 120 seconds, or disable it with off.")
+                description = "Set the isolation lease to 2 to 120 seconds, or disable it with off.")
         @Nullable
         String lease;
 

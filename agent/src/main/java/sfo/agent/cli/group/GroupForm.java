@@ -70,7 +70,7 @@ final class GroupForm {
     @Option(
             names = "--lease",
             paramLabel = "SECONDS",
-            description = "Enable an isolation lease of 4 to 120 seconds. Default: no lease. The active appliance's"
+            description = "Enable an isolation lease of 2 to 120 seconds. Default: no lease. The active appliance's"
                     + " failover interface passes traffic only if a majority of the voters has renewed the lease within"
                     + " this time, and a failover waits for the lease to expire. Warning: with two members and no"
                     + " witness, service pauses while the standby is unreachable.")

@@ -13,7 +13,9 @@ import sfo.agent.rules.member.core.Dispatch;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.failover.AutomaticFailover;
+import sfo.agent.rules.member.lease.LeaseState;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.Timings;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
 
@@ -89,6 +91,12 @@ final class Heartbeats {
         if (m.election.catchUp()) {
             m.vote.onCaughtUp();
         }
+        if (ownsClaim
+                && !context.ownsClaim()
+                && m.lease.isShort()
+                && context.definition().hasVoter(context.self())) {
+            context.send(from, compose(m));
+        }
     }
 
     private static void conclude(Machines m, Beat beat) {
@@ -142,6 +150,19 @@ final class Heartbeats {
         if (context.standing() == Standing.SUPERSEDED) {
             m.sagas.release();
         }
+        if (sustainsShortLease(m)) {
+            context.emit(new MemberEffect.WakeIn(Timings.HEARTBEAT.toMillis() / 2));
+        }
+    }
+
+    static void onWake(Machines m) {
+        if (sustainsShortLease(m)) {
+            send(m);
+        }
+    }
+
+    private static boolean sustainsShortLease(Machines m) {
+        return m.lease.isShort() && m.lease.state() != LeaseState.NONE;
     }
 
     static void send(Machines m) {

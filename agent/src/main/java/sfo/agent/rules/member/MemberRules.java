@@ -146,6 +146,7 @@ public final class MemberRules {
     }
 
     private static void onWake(Machines m) {
+        Heartbeats.onWake(m);
         m.failover.requestVotes();
         pollOperation(m);
         m.failover.schedulePoll();

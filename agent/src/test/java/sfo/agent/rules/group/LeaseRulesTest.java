@@ -75,7 +75,7 @@ class LeaseRulesTest {
 
     @Test
     void aLeaseHasBounds() {
-        assertThatThrownBy(() -> new Lease(3)).isInstanceOf(Invalid.class).hasMessageContaining("4 to 120");
+        assertThatThrownBy(() -> new Lease(1)).isInstanceOf(Invalid.class).hasMessageContaining("2 to 120");
         assertThatThrownBy(() -> new Lease(121)).isInstanceOf(Invalid.class);
     }
 }

@@ -24,7 +24,7 @@ import sfo.protocol.model.VolumeKind;
  * on the lease before it has received that announcement (I1).
  */
 public final class LeaseMachine {
-    /** A renewal starts a process, so it must extend the lease by at least this much. */
+    /** Several voters confirm each heartbeat. A renewal must extend the lease by at least this much. */
     private static final Duration LEAST_EXTENSION = Duration.ofMillis(400);
 
     private final DecisionContext context;
@@ -112,6 +112,15 @@ public final class LeaseMachine {
         if (!context.isPast(memory.permitUntil())) {
             permitUntil(until);
         }
+    }
+
+    /** Whether the owner of the claim sends a second heartbeat between two ticks, and the voters answer each at once. */
+    public boolean isShort() {
+        return context.journal()
+                .definition()
+                .flatMap(LeaseRules::shortest)
+                .filter(Lease::isShort)
+                .isPresent();
     }
 
     public boolean hasLease() {

@@ -8,6 +8,8 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.Says;
 import sfo.agent.rules.group.GroupState;
@@ -117,6 +119,26 @@ class LeaseMachineTest {
         assertThat(passes(MemberRules.on(A, bound, Memory.fresh(0), at(9_000), new Input.Tick())))
                 .as("after an agent restart")
                 .isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, true", "3, true", "4, false"})
+    void aShortLeaseIsConfirmedTwiceASecondAndAtOnce(int seconds, boolean isShort) {
+        GroupState known = knows(Optional.of(new Lease(seconds)));
+        Decision tick = MemberRules.on(A, serving(known), Memory.fresh(0), at(1_000), new Input.Tick());
+        assertThat(tick.effects().contains(new MemberEffect.WakeIn(500))).isEqualTo(isShort);
+        assertThat(sends(MemberRules.on(A, serving(known), tick.memory(), at(1_500), new Input.Wake())))
+                .isEqualTo(isShort);
+
+        Decision first = MemberRules.on(B, known, Memory.fresh(0), at(1_000), beat("a", A1, Map.of(), false));
+        assertThat(sends(MemberRules.on(
+                        B, after(known, first), first.memory(), at(1_500), beat("a", A1, Map.of(), false))))
+                .isEqualTo(isShort);
+    }
+
+    private static boolean sends(Decision decision) {
+        return decision.effects().stream()
+                .anyMatch(effect -> effect instanceof MemberEffect.Send send && send.message() instanceof Beat);
     }
 
     @Test
