@@ -141,7 +141,8 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                                         around.self(),
                                         around.host().mirror()::state,
                                         around.host().mirror()::sums,
-                                        this::peersSums),
+                                        this::peersSums,
+                                        around.host().mirror()::verification),
                                 Clock.systemUTC()),
                         "services");
         this.drills = context.spawn(DrillTimer.create(around), "drills");

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
 import sfo.agent.rules.readiness.ComparisonRules;
@@ -12,6 +13,7 @@ import sfo.agent.rules.readiness.ComparisonRules.Look;
 import sfo.agent.rules.readiness.ComparisonRules.Verdict;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.volume.Comparison;
 import sfo.ops.volume.Mirror;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
@@ -26,6 +28,7 @@ final class ReplicaComparer {
     private static final int UNEQUAL = 256;
 
     private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final Duration REPAIR_LIMIT = Duration.ofHours(1);
     private static final Duration PAUSE = Duration.ofMillis(500);
 
     /** {@link Mirror#state}. */
@@ -40,6 +43,12 @@ final class ReplicaComparer {
         List<Long> of(String group, Volume volume, long first, int count, Call call) throws HostException;
     }
 
+    /** {@link Mirror#verification}. */
+    @FunctionalInterface
+    interface Verifications {
+        Optional<Comparison.OnlineVerification> of(String group, Volume volume) throws HostException;
+    }
+
     /** Throws when the service may not run any longer. */
     @FunctionalInterface
     interface GoOn {
@@ -50,8 +59,14 @@ final class ReplicaComparer {
     private final State state;
     private final Sums sums;
     private final PeerSums peer;
+    private final Verifications verifications;
 
     ReplicaComparer(String self, State state, Sums sums, PeerSums peer) {
+        this(self, state, sums, peer, (group, volume) -> Optional.empty());
+    }
+
+    ReplicaComparer(String self, State state, Sums sums, PeerSums peer, Verifications verifications) {
+        this.verifications = verifications;
         this.self = self;
         this.state = state;
         this.sums = sums;
@@ -71,6 +86,10 @@ final class ReplicaComparer {
         String other = group.peersOf(self, volume).stream()
                 .findFirst()
                 .orElseThrow(() -> new HostException("volume " + volume.name() + " has no replica on another member"));
+        Optional<Comparison.OnlineVerification> own = verifications.of(group.name(), volume);
+        if (own.isPresent()) {
+            return verify(own.get(), group.name(), volume, other, goOn);
+        }
         String link = state(group.name(), volume).link();
         Map<Long, List<Look>> unequal = new TreeMap<>();
         List<Long> different = new ArrayList<>();
@@ -104,6 +123,26 @@ final class ReplicaComparer {
         }
         return "identical on " + self + " and " + other + " (checksums of " + first + " chunks compared)"
                 + (restless == 0 ? "" : ", except for " + restless + " that kept changing");
+    }
+
+    /** The engine repairs the replica by making its link again. */
+    private String verify(
+            Comparison.OnlineVerification verification, String group, Volume volume, String other, GoOn goOn)
+            throws HostException {
+        long differing = verification.run(goOn::check);
+        if (differing == 0) {
+            return "identical on " + self + " and " + other + " (verified by DRBD)";
+        }
+        Call patience = Call.within(REPAIR_LIMIT);
+        MirrorState now;
+        do {
+            goOn.check();
+            patience.check("copying the blocks that differ to " + other);
+            LockSupport.parkNanos(PAUSE.toNanos());
+            now = state(group, volume);
+        } while (now.sync() != MirrorState.Sync.REPLICATING || now.bytesBehind() > 0);
+        return (differing >> 10) + " KiB differed between " + self + " and " + other + ", and were copied from " + self
+                + "; check both disks";
     }
 
     /** Looks at these until each is known, and forgets them; how many were written to all the time. */

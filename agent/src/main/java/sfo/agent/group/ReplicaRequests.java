@@ -33,6 +33,7 @@ public final class ReplicaRequests {
                 case WIPE -> mirror.wipeBacking(m.group(), m.volume(), call);
                 case CHECK_GROWTH -> mirror.growth().check(m.group(), m.volume(), call);
                 case GROW -> mirror.growth().prepare(m.group(), m.volume(), call);
+                case CHECK_CONVERSION -> mirror.drbdProvider().checkConvertible(m.group(), m.volume(), call);
                 case SURVEY_DRBD -> {
                     return Optional.of(
                             mirror.drbdProvider().survey(m.volume().backing().getOrDefault(self, ""), call));

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import sfo.protocol.json.Json;
+import sfo.protocol.model.Engine;
 import sfo.protocol.peer.Introduction;
 
 /**
@@ -16,7 +17,8 @@ import sfo.protocol.peer.Introduction;
  * @param directory where its settings and keys go
  * @param paths other settings that are paths, by key
  */
-public record NewAppliance(Introduction self, List<String> pingTargets, Path directory, Map<String, Path> paths) {
+public record NewAppliance(
+        Introduction self, List<String> pingTargets, Path directory, Map<String, Path> paths, Engine defaultEngine) {
     /** The key in {@code paths} of the embedded adapters' directory. */
     public static final String EMBEDDED = "adapters.embedded";
 
@@ -42,7 +44,7 @@ public record NewAppliance(Introduction self, List<String> pingTargets, Path dir
         List<String> others = inherited.stream()
                 .filter(target -> !target.equals(self.host()) && !target.equals(self.mirrorAddress()))
                 .toList();
-        return pingTargets.isEmpty() ? new NewAppliance(self, others, directory, paths) : this;
+        return pingTargets.isEmpty() ? new NewAppliance(self, others, directory, paths, defaultEngine) : this;
     }
 
     /** @param joinPort present on the appliance that issues tokens */
@@ -58,6 +60,9 @@ public record NewAppliance(Introduction self, List<String> pingTargets, Path dir
         lines.add("witnesses = " + Json.text(pingTargets));
         if (self.witness()) {
             lines.add("witness = true");
+        }
+        if (defaultEngine == Engine.DRBD) {
+            lines.add("default-engine = " + defaultEngine.word());
         }
         new TreeMap<>(paths).forEach((key, path) -> lines.add(key + " = " + Json.text(path.toString())));
         lines.add("join { peers-file = " + PEERS

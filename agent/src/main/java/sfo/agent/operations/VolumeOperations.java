@@ -20,5 +20,9 @@ public interface VolumeOperations {
     CompletionStage<Answer> createVolumes(
             Requests.NewVolumes volumes, Requests.Operator by, Consumer<Progress> progress);
 
+    /** Changes a volume's engine from the built-in mirror to DRBD, and restarts the group. Can be repeated. */
+    CompletionStage<Answer> convertVolume(
+            String group, String volume, boolean dryRun, Requests.Operator by, Consumer<Progress> progress);
+
     CompletionStage<Answer> volume(Requests.VolumeVerb verb, String group, String volume, Requests.Operator by);
 }

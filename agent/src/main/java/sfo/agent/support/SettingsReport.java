@@ -59,6 +59,7 @@ final class SettingsReport {
                 .put("witness", settings.witness())
                 .put("mirror-address", settings.mirrorAddress())
                 .put("resync-limit", settings.resyncLimit())
+                .put("default-engine", settings.defaultEngine().word())
                 .put("kernel-nbd", settings.kernelNbd())
                 .put("snapshot-every", settings.snapshotEvery().toString())
                 .put("backups.every", settings.backups().every().toString())

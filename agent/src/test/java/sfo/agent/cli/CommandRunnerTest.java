@@ -807,6 +807,7 @@ class CommandRunnerTest {
             Map.entry("alert test", ""),
             Map.entry("cdp grow", "tank --size +1G"),
             Map.entry("target grow", "g1 vm --lun 1 --size +1G"),
+            Map.entry("cdp convert", "tank"),
             Map.entry("cdp destroy", "tank"),
             Map.entry("backup now", ""),
             Map.entry("backup list", ""),
@@ -847,6 +848,7 @@ class CommandRunnerTest {
             "cdp disable",
             "cdp resync",
             "cdp grow",
+            "cdp convert",
             "target grow",
             "cdp destroy");
 

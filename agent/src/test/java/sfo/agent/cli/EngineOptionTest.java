@@ -24,12 +24,19 @@ class EngineOptionTest {
         assertThat(request.volumes().get(0).bytes()).isZero();
     }
 
+    @Test
+    void aConversionNeedsConsentAndItsDryRunDoesNot() {
+        assertThat(script.types(agent, "cdp convert tank")).isNotZero();
+        assertThat(script.types(agent, "cdp convert tank --dry-run")).isZero();
+        assertThat(script.types(agent, "cdp convert tank -y")).isZero();
+        assertThat(agent.asked).containsExactly("convert g1/tank as a dry run", "convert g1/tank");
+    }
+
     @ParameterizedTest
     @CsvSource({
         "--wipe, for each of a",
         "--backing b=/srv/file, a block device under /dev",
         "--backing b=/dev/x;y, a block device under /dev",
-        "--backing b=/dev/sdc --keep-data, can be combined with --engine drbd",
         "--backing b=/dev/sdc --mode async, can be combined with --engine drbd",
         "--drbd r0, can be combined with --engine drbd"
     })

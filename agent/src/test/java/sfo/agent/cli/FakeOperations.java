@@ -330,6 +330,12 @@ public final class FakeOperations
     }
 
     @Override
+    public CompletionStage<Answer> convertVolume(
+            String group, String volume, boolean dryRun, Requests.Operator by, Consumer<Progress> listener) {
+        return act("convert " + group + "/" + volume + (dryRun ? " as a dry run" : ""), by, listener);
+    }
+
+    @Override
     public CompletionStage<Answer> createVolumes(
             Requests.NewVolumes volumes, Requests.Operator by, Consumer<Progress> listener) {
         // one alone is known by itself

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import sfo.protocol.model.Engine;
 
 /**
  * What an agent is told by its file.
@@ -21,6 +22,7 @@ import java.util.Optional;
  * @param kernelNbd whether mirrored volumes are devices of the kernel's NBD client, where it has one, and not files by FUSE
  * @param joining how further appliances join
  * @param allowedUnits the systemd units that a group may start on this appliance
+ * @param defaultEngine what mirrors a new volume on block devices
  */
 public record Settings(
         String appliance,
@@ -40,9 +42,52 @@ public record Settings(
         boolean kernelNbd,
         Joining joining,
         Monitoring monitoring,
-        List<String> allowedUnits) {
+        List<String> allowedUnits,
+        Engine defaultEngine) {
     /** Where nothing else is said. */
     public static final Duration SNAPSHOT_EVERY = Duration.ofSeconds(30);
+
+    /** With the settings of version 0.1.0. */
+    public Settings(
+            String appliance,
+            Path data,
+            Path run,
+            Path socket,
+            Endpoint endpoint,
+            Tls tls,
+            List<Peer> peers,
+            List<String> witnesses,
+            Adapters adapters,
+            String mirrorAddress,
+            Backups backups,
+            boolean witness,
+            long resyncLimit,
+            Duration snapshotEvery,
+            boolean kernelNbd,
+            Joining joining,
+            Monitoring monitoring,
+            List<String> allowedUnits) {
+        this(
+                appliance,
+                data,
+                run,
+                socket,
+                endpoint,
+                tls,
+                peers,
+                witnesses,
+                adapters,
+                mirrorAddress,
+                backups,
+                witness,
+                resyncLimit,
+                snapshotEvery,
+                kernelNbd,
+                joining,
+                monitoring,
+                allowedUnits,
+                Engine.BUILTIN);
+    }
 
     /** Settings whose peers are all listed in the file. */
     public Settings(
@@ -133,7 +178,8 @@ public record Settings(
                 kernelNbd,
                 joining,
                 monitoring,
-                allowedUnits);
+                allowedUnits,
+                defaultEngine);
     }
 
     /**

@@ -23,6 +23,7 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import sfo.config.load.SettingsErrors.Problem;
+import sfo.protocol.model.Engine;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
 
@@ -147,6 +148,11 @@ public final class SettingsFile {
                 ? sfo.duration("snapshot-every", Duration.ofSeconds(1))
                 : Settings.SNAPSHOT_EVERY;
         boolean kernelNbd = !sfo.has("kernel-nbd") || sfo.flag("kernel-nbd");
+        Engine defaultEngine = sfo.has("default-engine")
+                        && sfo.word("default-engine", Pattern.compile("builtin|drbd"), "builtin or drbd")
+                                .equals(Engine.DRBD.word())
+                ? Engine.DRBD
+                : Engine.BUILTIN;
         Monitoring monitoring = MonitoringSections.read(sfo.section("http"), sfo.section("alerts"));
         sfo.unknownKeys();
         return new Settings(
@@ -167,7 +173,8 @@ public final class SettingsFile {
                 kernelNbd,
                 joining,
                 monitoring,
-                allowedUnits);
+                allowedUnits,
+                defaultEngine);
     }
 
     private static List<String> allowedUnits(Section sfo) {

@@ -85,6 +85,11 @@ public enum SettingsKey {
             "resync-limit",
             "Unlimited",
             "Resync bytes per second per volume, at least `1M`. Does not limit client writes or checksum reads. Also applies to `--engine drbd`; a DRBD resource that you configured has its own `c-max-rate`"),
+    DEFAULT_ENGINE(
+            Area.REPLICATION,
+            "default-engine",
+            "`builtin`",
+            "`builtin` or `drbd`: the [engine](storage.md#the-default-engine) of a new volume on block devices"),
     KERNEL_NBD(
             Area.REPLICATION,
             "kernel-nbd",

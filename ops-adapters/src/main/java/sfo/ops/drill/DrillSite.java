@@ -21,9 +21,10 @@ import sfo.ops.exec.Exec;
 import sfo.ops.network.Namespace;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.RunFiles;
+import sfo.ops.volume.PointInTimeCopy;
+import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.fs.FileSystemMount;
 import sfo.ops.volume.fs.Mounts;
-import sfo.ops.volume.qemu.ReplicaCopy;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Volume;
@@ -44,7 +45,7 @@ final class DrillSite {
     private final Path run;
     private final BiFunction<String, String, Path> mountPoints;
     private final GroupServers servers;
-    private final Map<String, ReplicaCopy> copies = new LinkedHashMap<>();
+    private final Map<String, PointInTimeCopy> copies = new LinkedHashMap<>();
     private final Map<Class<?>, Adapter<?>> adapters = new HashMap<>();
 
     DrillSite(ReplicaDrills.Parts parts, String group, String name, List<Volume> volumes) {
@@ -58,8 +59,7 @@ final class DrillSite {
         servers = parts.servers();
         volumes.forEach(volume -> copies.put(
                 volume.name(),
-                new ReplicaCopy(
-                        parts.mirror(), group, volume, scratch.resolve(volume.name()), run.resolve(volume.name()))));
+                parts.copies().copy(group, volume, scratch.resolve(volume.name()), run.resolve(volume.name()))));
         Stream.concat(
                         parts.adapters().stream(),
                         Stream.of(FileSystemMount.ofCopies(
@@ -75,6 +75,11 @@ final class DrillSite {
     void mark() throws HostException {
         RunFiles.folder(scratch, "rwx------");
         RunFiles.folder(run, "rwx------");
+        long free = scratch.toFile().getUsableSpace();
+        if (free < 2 * SplitBrainCopy.ROOM_LEFT) {
+            throw new HostException("only " + (free >> 20) + " MiB are free in " + scratch + "; expected "
+                    + ((2 * SplitBrainCopy.ROOM_LEFT) >> 20) + " MiB");
+        }
         try {
             Durable.write(marker(scratch), Json.bytes(volumes));
         } catch (IOException e) {
@@ -82,14 +87,14 @@ final class DrillSite {
         }
     }
 
-    ReplicaCopy copy(Volume volume) {
+    PointInTimeCopy copy(Volume volume) {
         return Objects.requireNonNull(copies.get(volume.name()));
     }
 
-    /** See {@link ReplicaCopy#source}. */
+    /** See {@link PointInTimeCopy#source}. */
     List<String> sources() throws HostException {
         List<String> sources = new ArrayList<>();
-        for (ReplicaCopy copy : copies.values()) {
+        for (PointInTimeCopy copy : copies.values()) {
             sources.add(copy.source());
         }
         return sources;
@@ -100,7 +105,7 @@ final class DrillSite {
     }
 
     boolean isShortOfSpace() {
-        return copies.values().stream().anyMatch(ReplicaCopy::isShortOfSpace);
+        return Files.isDirectory(scratch) && scratch.toFile().getUsableSpace() < SplitBrainCopy.ROOM_LEFT;
     }
 
     @SuppressWarnings("unchecked") // keyed by its own kind

@@ -28,7 +28,7 @@ import sfo.ops.exec.Exec;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.RunFiles;
 import sfo.ops.share.smb.SmbPasswords;
-import sfo.ops.volume.qemu.QemuMirror;
+import sfo.ops.volume.PointInTimeCopy;
 import sfo.protocol.control.Drill;
 import sfo.protocol.control.Progress;
 import sfo.protocol.json.Json;
@@ -36,7 +36,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Plan;
 
-/** Drills on copies of the built-in mirror's replicas. It removes what a killed agent left of one, and yields to a failover. */
+/** Drills on copies of the replicas. It removes what a killed agent left of one, and yields to a failover. */
 public final class ReplicaDrills implements Drills, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaDrills.class);
     /** No drill starts for this long after a volume was promoted, while the rest of the group may not be yet. */
@@ -51,7 +51,7 @@ public final class ReplicaDrills implements Drills, AutoCloseable {
      */
     public record Parts(
             Exec exec,
-            QemuMirror mirror,
+            PointInTimeCopy.Factory copies,
             GroupServers servers,
             Path data,
             Path run,

@@ -59,7 +59,8 @@ final class VolumeWatch {
         Optional<Fault> cause =
                 below.diagnose(hangsBelow ? Symptom.HANGS : error.isEmpty() ? Symptom.NONE : Symptom.FAILS, call);
         String name = volume.name();
-        if (cause.isPresent()) {
+        if (cause.filter(fault -> fault.isOutage() || (error.isEmpty() && !hangs))
+                .isPresent()) {
             return cause;
         }
         if (!error.isEmpty()) {
@@ -130,7 +131,7 @@ final class VolumeWatch {
 
     /** Frees a failed volume for its unmount. A lazy unmount does that without killing local processes. */
     synchronized void cutOffIfFailed(Call call) throws HostException {
-        Optional<Fault> fault = cutOff ? Optional.empty() : fault(call).filter(Fault::isOfStorage);
+        Optional<Fault> fault = cutOff ? Optional.empty() : fault(call).filter(it -> it.isOfStorage() && it.isOutage());
         if (fault.isEmpty()) {
             return;
         }

@@ -147,7 +147,7 @@ public final class LinuxHost implements Host, AutoCloseable {
         users = new LinuxUsers(exec, new SmbPasswords(exec, servers));
         drills = new ReplicaDrills(new ReplicaDrills.Parts(
                 exec,
-                ownMirror,
+                mirror::copy,
                 servers,
                 settings.data().resolve("drills"),
                 settings.run().resolve("drills"),
@@ -196,7 +196,7 @@ public final class LinuxHost implements Host, AutoCloseable {
                         new AnsweringTargetsAdapter(this::mountPoint)));
         lunFiles = new AllocatedFiles(exec, this::mountPoint);
         services = new VolumeServices(
-                settings.run().resolve("auto"), exec, new MountedVolumes(exec, this::mountPoint, ownMirror::snapshots));
+                settings.run().resolve("auto"), exec, new MountedVolumes(exec, this::mountPoint, mirror::snapshots));
         families.put("auto-service", List.of(services.adapter()));
         fences = new FenceAgents(exec, settings.peers());
         found = new StorageScanner(exec, ownMirror.records());

@@ -2,6 +2,7 @@ package sfo.ops.linux;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -10,21 +11,25 @@ import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
+import sfo.ops.autoservice.Snapshots;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.DeviceGrowth;
 import sfo.ops.volume.DrbdProvider;
 import sfo.ops.volume.ExistingVolumes;
 import sfo.ops.volume.Growth;
 import sfo.ops.volume.Mirror;
+import sfo.ops.volume.PointInTimeCopy;
 import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.drbd.DrbdGrowth;
 import sfo.ops.volume.drbd.DrbdMirror;
 import sfo.ops.volume.fs.FileSystemGrowth;
 import sfo.ops.volume.qemu.QemuGrowth;
 import sfo.ops.volume.qemu.QemuMirror;
+import sfo.ops.volume.qemu.ReplicaCopy;
 import sfo.ops.volume.shared.SharedDisk;
 import sfo.ops.volume.shared.SharedDiskSize;
 import sfo.ops.volume.snapshot.SnapshotMirror;
+import sfo.protocol.control.ExistingData;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Reason;
@@ -46,6 +51,7 @@ public final class VolumeBackEnds implements Mirror {
 
     private final QemuGrowth ownGrowth;
     private final VolumeGrowth growth;
+    private final EngineConversion conversion;
     private final Exec exec;
 
     /** @param growing the directory that records unfinished growth */
@@ -64,6 +70,7 @@ public final class VolumeBackEnds implements Mirror {
                 ownGrowth,
                 volume -> backEnd(volume).growth(),
                 new FileSystemGrowth(exec, this::disk, mountPoints));
+        this.conversion = new EngineConversion(own.appliance(), own, drbd);
         this.own = own;
         this.drbd = drbd;
         this.shared = shared;
@@ -123,21 +130,73 @@ public final class VolumeBackEnds implements Mirror {
         return backEnd(volume).disk().apply(group);
     }
 
+    /** The volume as its engine on this appliance has it, which differs from the definition during a conversion. */
+    private Volume running(String group, Volume volume) throws HostException {
+        return conversion.pending(group, volume).orElse(volume);
+    }
+
+    @Override
+    public boolean isConverting(String group, Volume volume) throws HostException {
+        return conversion.pending(group, volume).isPresent();
+    }
+
     public VolumeHealth health(String group, Volume volume) {
         if (volume.kind() instanceof VolumeKind.BuiltIn) {
             return own.health(group, volume);
         }
-        return volume.bySnapshots() ? VolumeHealth.NONE : VolumeHealth.ofDevice(exec, volume, disk(group, volume));
+        if (volume.bySnapshots()) {
+            return VolumeHealth.NONE;
+        }
+        VolumeHealth device = VolumeHealth.ofDevice(exec, volume, disk(group, volume));
+        return volume.drbd().isPresent() ? drbd.health(group, volume, device) : device;
+    }
+
+    /** See {@link PointInTimeCopy.Factory}. */
+    public PointInTimeCopy copy(String group, Volume volume, Path scratch, Path run) {
+        return volume.managedDrbd().isPresent()
+                ? drbd.copy(group, volume, scratch, run)
+                : new ReplicaCopy(own, group, volume, scratch, run);
+    }
+
+    /** Snapshots of a volume's blocks, if its engine takes any. */
+    public Optional<Snapshots> snapshots(String group, String volume) throws HostException {
+        Optional<Snapshots> managed = drbd.snapshots(group, volume);
+        return managed.isPresent() ? managed : own.snapshots(group, volume);
+    }
+
+    @Override
+    public Optional<OnlineVerification> verification(String group, Volume volume) throws HostException {
+        Volume running = running(group, volume);
+        return of(running).verification(group, running);
     }
 
     @Override
     public Adapter<Resource.PrimaryVolume> primary() {
-        return new Each<>(own.primary(), resource -> of(resource.volume()).primary());
+        return new Each<>(
+                own.primary(),
+                resource -> resource.withVolume(running(resource.group(), resource.volume())),
+                resource -> of(resource.volume()).primary(),
+                (resource, call) -> conversion.beforePromotion(resource.group(), resource.volume(), call));
     }
 
     @Override
     public Adapter<Resource.MirroredVolume> mirrored() {
-        return new Each<>(own.mirrored(), resource -> of(resource.volume()).mirrored());
+        return new Each<>(
+                own.mirrored(),
+                it -> new Resource.MirroredVolume(
+                        it.group(), running(it.group(), it.volume()), it.claim(), it.target()),
+                resource -> of(resource.volume()).mirrored(),
+                (resource, call) -> {});
+    }
+
+    @FunctionalInterface
+    private interface AsRunning<R> {
+        R of(R resource) throws HostException;
+    }
+
+    @FunctionalInterface
+    private interface Preparation<R> {
+        void run(R resource, Call call) throws HostException;
     }
 
     /**
@@ -145,7 +204,9 @@ public final class VolumeBackEnds implements Mirror {
      *
      * @param own what it lacks is said of all; of other kinds it is said where a volume needs them
      */
-    private record Each<R extends Resource>(Adapter<R> own, Function<R, Adapter<R>> of) implements Adapter<R> {
+    private record Each<R extends Resource>(
+            Adapter<R> own, AsRunning<R> running, Function<R, Adapter<R>> of, Preparation<R> preparation)
+            implements Adapter<R> {
         @Override
         public Class<R> kind() {
             return own.kind();
@@ -158,7 +219,8 @@ public final class VolumeBackEnds implements Mirror {
 
         @Override
         public Facts inspect(R resource, Call call) throws HostException {
-            return of.apply(resource).inspect(resource, call);
+            R now = running.of(resource);
+            return of.apply(now).inspect(now, call);
         }
 
         @Override
@@ -168,12 +230,15 @@ public final class VolumeBackEnds implements Mirror {
 
         @Override
         public void apply(R resource, Call call) throws HostException {
-            of.apply(resource).apply(resource, call);
+            preparation.run(resource, call);
+            R now = running.of(resource);
+            of.apply(now).apply(now, call);
         }
 
         @Override
         public void revert(R resource, Facts before, Call call) throws HostException {
-            of.apply(resource).revert(resource, before, call);
+            R now = running.of(resource);
+            of.apply(now).revert(now, before, call);
         }
     }
 
@@ -184,13 +249,16 @@ public final class VolumeBackEnds implements Mirror {
 
     @Override
     public MirrorState state(String group, Volume volume, Call call) throws HostException {
-        return of(volume).state(group, volume, call);
+        Volume running = running(group, volume);
+        return of(running).state(group, running, call);
     }
 
     @Override
     public void create(String group, Volume volume, Call call) throws HostException {
         growth.forget(group, volume);
-        of(volume).create(group, volume, call);
+        if (!isConverting(group, volume)) {
+            of(volume).create(group, volume, call);
+        }
     }
 
     @Override
@@ -224,6 +292,18 @@ public final class VolumeBackEnds implements Mirror {
     }
 
     @Override
+    public ExistingVolumes existing(Volume volume) {
+        return volume.managedDrbd().isPresent() ? drbd.existingOn(own.existing()) : own.existing();
+    }
+
+    @Override
+    public ExistingData inspectExisting(String group, String volume, Path device, Claim claim, Call call)
+            throws HostException {
+        return (drbd.isKeeping(group, volume) ? drbd.existingOn(own.existing()) : own.existing())
+                .inspect(group, volume, device, claim, call);
+    }
+
+    @Override
     public void checkRecoverable(String group, Volume volume, Call call) throws HostException {
         of(volume).checkRecoverable(group, volume, call);
     }
@@ -235,72 +315,87 @@ public final class VolumeBackEnds implements Mirror {
 
     @Override
     public void format(String group, Volume volume, Call call) throws HostException {
-        of(volume).format(group, volume, call);
+        Volume running = running(group, volume);
+        of(running).format(group, running, call);
     }
 
     @Override
     public void destroy(String group, Volume volume, Call call) throws HostException {
-        of(volume).destroy(group, volume, call);
+        Volume running = running(group, volume);
+        of(running).destroy(group, running, call);
         growth.forget(group, volume);
     }
 
     @Override
     public Target openTarget(String group, Volume volume, Claim claim, boolean equal, Call call) throws HostException {
-        return of(volume).openTarget(group, volume, claim, equal, call);
+        conversion.beforeReplication(group, volume, call);
+        Volume running = running(group, volume);
+        return of(running).openTarget(group, running, claim, equal, call);
     }
 
     @Override
     public void targetBegins(String group, Volume volume, Claim claim, Target target, Call call) throws HostException {
-        of(volume).targetBegins(group, volume, claim, target, call);
+        Volume running = running(group, volume);
+        of(running).targetBegins(group, running, claim, target, call);
     }
 
     @Override
     public void targetSynced(String group, Volume volume, Claim claim, String link, Call call) throws HostException {
-        of(volume).targetSynced(group, volume, claim, link, call);
+        Volume running = running(group, volume);
+        of(running).targetSynced(group, running, claim, link, call);
     }
 
     @Override
     public void closeTarget(String group, Volume volume, boolean inOrder, Call call) throws HostException {
-        of(volume).closeTarget(group, volume, inOrder, call);
+        Volume running = running(group, volume);
+        of(running).closeTarget(group, running, inOrder, call);
     }
 
     @Override
     public void connect(
             String group, Volume volume, Claim claim, Target target, boolean equal, OtherSide other, Call call)
             throws HostException {
-        of(volume).connect(group, volume, claim, target, equal, other, call);
+        Volume running = running(group, volume);
+        of(running).connect(group, running, claim, target, equal, other, call);
     }
 
     @Override
     public void serves(String group, Volume volume, Call call) throws HostException {
-        of(volume).serves(group, volume, call);
+        Volume running = running(group, volume);
+        of(running).serves(group, running, call);
     }
 
     @Override
     public void holdAfterLinkLoss(String group, Volume volume, boolean hold) throws HostException {
-        of(volume).holdAfterLinkLoss(group, volume, hold);
+        Volume running = running(group, volume);
+        of(running).holdAfterLinkLoss(group, running, hold);
     }
 
     @Override
     public void holdUntilReleased(String group, Volume volume, boolean hold) throws HostException {
-        of(volume).holdUntilReleased(group, volume, hold);
+        Volume running = running(group, volume);
+        of(running).holdUntilReleased(group, running, hold);
     }
 
     @Override
     public void releaseWrites(String group, Volume volume, String link, boolean discardable, Call call)
             throws HostException {
-        of(volume).releaseWrites(group, volume, link, discardable, call);
+        Volume running = running(group, volume);
+        of(running).releaseWrites(group, running, link, discardable, call);
     }
 
     @Override
     public Found reach(String group, Volume volume, Call call) throws HostException {
-        return of(volume).reach(group, volume, call);
+        Volume running = running(group, volume);
+        return of(running).reach(group, running, call);
     }
 
     @Override
     public List<Reason> findings(String group, Volume volume, Call call) throws HostException {
+        Volume running = running(group, volume);
         return Stream.of(
-                        of(volume).findings(group, volume, call),
+                        of(running).findings(group, running, call),
+                        conversion.findings(group, volume),
                         snapshots.poolFindings(group, volume, call),
                         growth.findings(group, volume))
                 .flatMap(List::stream)
@@ -309,22 +404,26 @@ public final class VolumeBackEnds implements Mirror {
 
     @Override
     public void disconnect(String group, Volume volume, Call call) throws HostException {
-        of(volume).disconnect(group, volume, call);
+        Volume running = running(group, volume);
+        of(running).disconnect(group, running, call);
     }
 
     @Override
     public void shutDown(String group, Volume volume, Call call) throws HostException {
-        of(volume).shutDown(group, volume, call);
+        Volume running = running(group, volume);
+        of(running).shutDown(group, running, call);
     }
 
     @Override
     public void distrust(String group, Volume volume, Call call) throws HostException {
-        of(volume).distrust(group, volume, call);
+        Volume running = running(group, volume);
+        of(running).distrust(group, running, call);
     }
 
     @Override
     public List<Long> sums(String group, Volume volume, long first, int count, Call call) throws HostException {
-        return of(volume).sums(group, volume, first, count, call);
+        Volume running = running(group, volume);
+        return of(running).sums(group, running, first, count, call);
     }
 
     @Override

@@ -13,11 +13,11 @@ import sfo.ops.volume.fs.LoopDevices;
 import sfo.ops.volume.fs.Mounts;
 
 /** Finds what on this host is using a block device or an image file. */
-final class DeviceUsers {
+public final class DeviceUsers {
     private DeviceUsers() {}
 
     /** A description of the first use, with its remedy. */
-    static Optional<String> of(Path device) throws HostException {
+    public static Optional<String> of(Path device) throws HostException {
         try {
             Path real = device.toRealPath();
             for (Mounts.Mount mount : Mounts.all()) {

@@ -13,5 +13,10 @@ public interface DrbdProvider {
     /** The volume's secret, which is generated and stored on first use. */
     ManagedDrbd.Secret secret(String group, Volume volume) throws HostException;
 
+    /** Throws unless this appliance could run the resource on the device that the built-in mirror is using. */
+    default void checkConvertible(String group, Volume volume, Call call) throws HostException {
+        throw new HostException("this appliance cannot convert volumes");
+    }
+
     void storeSecret(String group, Volume volume, ManagedDrbd.Secret secret) throws HostException;
 }

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.Engine;
 import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Health;
@@ -38,15 +39,35 @@ public final class Views {
         WITNESS
     }
 
+    /** @param defaultEngine empty for the built-in mirror */
     public record StatusView(
-            String appliance, String version, String bootIdentity, List<MemberView> members, List<GroupView> groups) {
+            String appliance,
+            String version,
+            String bootIdentity,
+            List<MemberView> members,
+            List<GroupView> groups,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Engine> defaultEngine) {
+        public StatusView {
+            defaultEngine = Objects.requireNonNullElse(defaultEngine, Optional.empty());
+        }
+
+        public StatusView(
+                String appliance,
+                String version,
+                String bootIdentity,
+                List<MemberView> members,
+                List<GroupView> groups) {
+            this(appliance, version, bootIdentity, members, groups, Optional.empty());
+        }
+
         public StatusView withBackups(List<BackupView> all) {
             return new StatusView(
                     appliance,
                     version,
                     bootIdentity,
                     members,
-                    groups.stream().map(g -> g.withBackups(all)).toList());
+                    groups.stream().map(g -> g.withBackups(all)).toList(),
+                    defaultEngine);
         }
     }
 

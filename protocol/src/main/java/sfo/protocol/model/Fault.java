@@ -21,6 +21,8 @@ public record Fault(
     public enum Kind {
         /** The device or file below a volume. */
         DISK,
+        /** The disk below a volume has failed, and its engine serves clients from the replica. */
+        DETACHED,
         /** A daemon of a volume's mirror. */
         DAEMON,
         /** A volume takes no writes, and no cause was found below its file system. */
@@ -62,12 +64,12 @@ public record Fault(
     /** Whether clients of this appliance are affected. */
     @JsonIgnore
     public boolean isOutage() {
-        return kind != Kind.ERRORS && kind != Kind.UNKNOWN;
+        return kind != Kind.ERRORS && kind != Kind.UNKNOWN && kind != Kind.DETACHED;
     }
 
     /** Whether the volume's own storage on this appliance has failed. */
     @JsonIgnore
     public boolean isOfStorage() {
-        return kind == Kind.DISK || kind == Kind.DAEMON || (kind == Kind.VOLUME && !hangs);
+        return kind == Kind.DISK || kind == Kind.DETACHED || kind == Kind.DAEMON || (kind == Kind.VOLUME && !hangs);
     }
 }

@@ -1,5 +1,6 @@
 package sfo.protocol.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,8 +28,18 @@ public record ManagedDrbd(String id, int minor, Map<String, String> devices) {
      * @param bytes the size of its backing device
      * @param minors those in use, or configured for another resource
      * @param ports likewise
+     * @param fileSystemBytes how much of the device an ext4, XFS or btrfs file system occupies; 0 without one
      */
-    public record Survey(String address, long bytes, List<Integer> minors, List<Integer> ports) {}
+    public record Survey(
+            String address,
+            long bytes,
+            List<Integer> minors,
+            List<Integer> ports,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) long fileSystemBytes) {
+        public Survey(String address, long bytes, List<Integer> minors, List<Integer> ports) {
+            this(address, bytes, minors, ports, 0);
+        }
+    }
 
     /** The shared secret on its way to a replica. It is never printed. */
     public record Secret(String value) {
@@ -54,6 +65,24 @@ public record ManagedDrbd(String id, int minor, Map<String, String> devices) {
     public static long capacity(long deviceBytes) {
         long metadata = deviceBytes / 32_768 + (64 << 10);
         return Math.max(0, deviceBytes - metadata) >> 20 << 20;
+    }
+
+    /** The size of DRBD's device for a volume of this size. */
+    public static long deviceBytes(long volumeBytes) {
+        return (volumeBytes + 4095) / 4096 * 4096;
+    }
+
+    /** With a further member, by default on the device path of {@code like}. */
+    public ManagedDrbd adding(String in, String like, Optional<String> device) {
+        Map<String, String> next = new HashMap<>(devices);
+        device.or(() -> Optional.ofNullable(devices.get(like))).ifPresent(path -> next.put(in, path));
+        return new ManagedDrbd(id, minor, next);
+    }
+
+    ManagedDrbd of(List<String> members) {
+        Map<String, String> kept = new HashMap<>(devices);
+        kept.keySet().retainAll(members);
+        return new ManagedDrbd(id, minor, kept);
     }
 
     /** {@code in} takes the place of {@code out}, by default on the same device path. */

@@ -155,6 +155,16 @@ public enum ReasonCode {
             "A backing is missing, too small, in use or not empty",
             "Choose another disk, erase it with `--wipe`, or use its data with `--keep-data`",
             Weight.BLOCKS),
+    CONVERSION_UNFINISHED(
+            Area.STORAGE,
+            "A volume is defined with DRBD, but the built-in mirror still serves it",
+            "Repeat `sfo cdp convert`",
+            Weight.WARNS),
+    DISK_DETACHED(
+            Area.STORAGE,
+            "A disk of the active appliance has failed, and DRBD serves clients from the replica",
+            "Move the group, or [replace the disk](drbd.md#a-failed-disk)",
+            Weight.WARNS),
     GROWTH_UNFINISHED(
             Area.STORAGE,
             "A volume has a new size, but its file system has not grown yet",

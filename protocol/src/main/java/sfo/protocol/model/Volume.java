@@ -113,7 +113,7 @@ public record Volume(
     Volume of(List<String> members) {
         Map<String, String> kept = new HashMap<>(backing);
         kept.keySet().retainAll(members);
-        return on(kept);
+        return on(kept).withManagedDrbd(managedDrbd.map(managed -> managed.of(members)));
     }
 
     public VolumeKind kind() {
@@ -131,6 +131,16 @@ public record Volume(
 
     public Volume withManagedDrbd(Optional<ManagedDrbd> resource) {
         return new Volume(name, bytes, fileSystem, mode, onLinkLoss, port, backing, resource);
+    }
+
+    /** The file or device that was given for this member; empty for a file in the data directory. */
+    public String device(String member) {
+        return managedDrbd.map(ManagedDrbd::devices).orElse(backing).getOrDefault(member, "");
+    }
+
+    /** Whether the agents set up and control its block mirror: the built-in one, or managed DRBD. */
+    public boolean hasManagedMirror() {
+        return managedDrbd.isPresent() || kind() instanceof VolumeKind.BuiltIn;
     }
 
     /** The DRBD resource that it is, the same on each member: then DRBD mirrors it; otherwise we do. */

@@ -71,7 +71,9 @@ public sealed interface MirrorMessage extends PeerMessage {
             /** Enlarge the backing to the volume's size. */
             GROW,
             /** Report what a new DRBD resource on the backing device has to consider. */
-            SURVEY_DRBD
+            SURVEY_DRBD,
+            /** Verify that the built-in mirror's device can become that of this DRBD resource. */
+            CHECK_CONVERSION
         }
     }
 

@@ -99,6 +99,10 @@ public sealed interface Resource {
             this(group, volume, appliance, claim, false);
         }
 
+        public PrimaryVolume withVolume(Volume other) {
+            return new PrimaryVolume(group, other, appliance, claim, guarded, lossAccepted);
+        }
+
         public PrimaryVolume withGuard(boolean wanted) {
             return new PrimaryVolume(group, volume, appliance, claim, wanted, lossAccepted);
         }

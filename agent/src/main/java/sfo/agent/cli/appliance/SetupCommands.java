@@ -22,6 +22,7 @@ import sfo.agent.join.HostDefaults;
 import sfo.agent.join.JoinRefused;
 import sfo.agent.join.JoinToken;
 import sfo.agent.join.NewAppliance;
+import sfo.agent.rules.definition.EngineRules;
 import sfo.agent.tls.Keys;
 import sfo.config.load.Settings;
 import sfo.config.load.SettingsFile;
@@ -29,9 +30,11 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Systemd;
+import sfo.ops.volume.drbd.DrbdMirror;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.model.Cidr;
+import sfo.protocol.model.Engine;
 import sfo.protocol.peer.Introduction;
 
 /** {@code sfo init} and {@code sfo join}. They run in the launcher's own process, before the appliance has an agent. */
@@ -110,6 +113,8 @@ final class SetupCommands {
         /** What the output begins with: the files that were created, and whether the agent runs. */
         String summary = "";
 
+        private String engineNote = "";
+
         abstract Answer setUp() throws JoinRefused;
 
         @Override
@@ -140,11 +145,15 @@ final class SetupCommands {
             Optional.ofNullable(data).ifPresent(path -> paths.put("data", absolute(path)));
             Optional.ofNullable(runDirectory).ifPresent(path -> paths.put("run", absolute(path)));
             Optional.ofNullable(embedded).ifPresent(path -> paths.put(NewAppliance.EMBEDDED, absolute(path)));
+            EngineRules.Choice engine = EngineRules.forAppliance(
+                    embedded == null && DrbdMirror.lacks().isEmpty(), !mirror.equals(host));
+            engineNote = witness ? "" : "Default engine: " + engine.describe() + ".\n";
             return new NewAppliance(
                     new Introduction(appliance, host, port, helloPort, mirror, witness),
                     targets,
                     absolute(directory),
-                    paths);
+                    paths,
+                    witness ? Engine.BUILTIN : engine.engine());
         }
 
         private boolean interactive() {
@@ -188,7 +197,7 @@ final class SetupCommands {
          */
         final Answer finish(NewAppliance appliance, List<String> peers, Object result) {
             String self = appliance.self().appliance();
-            String created = "Created " + appliance.settingsFile() + " and the keys of " + self + ".";
+            String created = engineNote + "Created " + appliance.settingsFile() + " and the keys of " + self + ".";
             AgentService service = new AgentService(new Exec(), Systemd.isRunning());
             try {
                 if (!service.reads(appliance.settingsFile())) {

@@ -39,7 +39,12 @@ public abstract class Look extends Subcommand {
                             "sfo group create"));
         }
         return new Views.StatusView(
-                status.appliance(), status.version(), status.bootIdentity(), status.members(), chosen);
+                status.appliance(),
+                status.version(),
+                status.bootIdentity(),
+                status.members(),
+                chosen,
+                status.defaultEngine());
     }
 
     /** The status for output. As JSON, it includes the config backups, which {@link #page} adds to the text. */

@@ -25,6 +25,7 @@ import sfo.protocol.model.Invalid;
             CdpCommands.Show.class,
             CdpFound.class,
             GrowVolume.class,
+            ConvertVolume.class,
             CdpCommands.Enable.class,
             CdpCommands.Disable.class,
             CdpCommands.Resync.class,

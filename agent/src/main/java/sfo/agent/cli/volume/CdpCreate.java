@@ -18,10 +18,12 @@ import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Sizes;
 import sfo.agent.cli.command.Subcommand;
 import sfo.agent.rules.definition.DiscoveryRules;
+import sfo.agent.rules.definition.EngineRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
+import sfo.protocol.model.Engine;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.ManagedDrbd;
@@ -108,10 +110,13 @@ final class CdpCreate extends Subcommand {
     @Option(
             names = "--engine",
             paramLabel = "builtin|drbd",
-            description = "What mirrors the volume. Default: builtin. With drbd, the agents create and configure a DRBD"
-                    + " resource on each member's --backing block device, and --size defaults to the smaller device."
-                    + " DRBD's link is authenticated but not encrypted.")
-    String engine = "builtin";
+            description =
+                    "What mirrors the volume. Default: the setting default-engine if every --backing is a block device,"
+                            + " otherwise builtin. With drbd, the agents create and configure a DRBD"
+                            + " resource on each member's --backing block device, and --size defaults to the smaller device."
+                            + " DRBD's link is authenticated but not encrypted.")
+    @Nullable
+    String engine;
 
     @Option(
             names = "--wipe",
@@ -182,17 +187,12 @@ final class CdpCreate extends Subcommand {
 
     @Override
     protected Answer run() {
-        if (!List.of("builtin", "drbd").contains(engine)) {
-            throw new Invalid("--engine", engine, "builtin or drbd");
-        }
-        boolean managed = engine.equals("drbd");
-        if (managed
-                && (keepData
-                        || !mode.equals("sync")
-                        || !onLinkLoss.equals("solo")
-                        || Stream.of(drbd, shared, iscsi, btrfs, zfs).anyMatch(Objects::nonNull))) {
+        Optional<Engine> typedEngine = Optional.ofNullable(engine).map(word -> Engine.parse("--engine", word));
+        boolean otherKind = Stream.of(drbd, shared, iscsi, btrfs, zfs).anyMatch(Objects::nonNull);
+        if (typedEngine.equals(Optional.of(Engine.DRBD))
+                && (!mode.equals("sync") || !onLinkLoss.equals("solo") || otherKind)) {
             throw new Session.Usage(
-                    "only --backing, --size, --fs, --wipe and --dry-run can be combined with --engine drbd");
+                    "only --backing, --size, --fs, --wipe, --keep-data and --dry-run can be combined with --engine drbd");
         }
         if (name != null && !name.contains("/") && (drbd != null || btrfs != null)) {
             return all(known(Names.name("group", name)));
@@ -207,6 +207,12 @@ final class CdpCreate extends Subcommand {
         if (group.volume(volume).isPresent()) {
             throw new Invalid("volume", full, "a name that is not yet used in group " + group.name());
         }
+        EngineRules.Choice choice = EngineRules.forVolume(
+                typedEngine,
+                session().await(operations().appliance().status()).defaultEngine(),
+                group.members(),
+                volume(group, volume, 0, backing));
+        boolean managed = choice.engine() == Engine.DRBD && !otherKind;
         long bytes = btrfs != null || zfs != null
                 ? 0
                 : size != null
@@ -270,9 +276,6 @@ final class CdpCreate extends Subcommand {
                             + " digits and _ . : - in each part, at most 180 characters in total)");
         }
         Requests.NewVolume typed = volume(group, volume, bytes, backing);
-        if (keepData) {
-            return KeepData.create(this, group, typed);
-        }
         if (managed) {
             if (!backing.keySet().containsAll(group.members())) {
                 throw new Session.Usage("--engine drbd needs --backing MEMBER=/dev/DEVICE for each of "
@@ -282,7 +285,15 @@ final class CdpCreate extends Subcommand {
         }
         Requests.NewVolumes request =
                 new Requests.NewVolumes(group.name(), List.of(typed), Optional.empty(), wipe, false, false, managed);
-        return dryRun ? check(request) : submit(request);
+        Answer answer =
+                keepData ? KeepData.create(this, group, typed, managed) : dryRun ? check(request) : submit(request);
+        return otherKind || answer.exit() != ExitCode.DONE
+                ? answer
+                : new Answer(
+                        answer.exit(),
+                        answer.text() + "\nEngine: " + choice.describe() + ".",
+                        answer.reasons(),
+                        answer.body());
     }
 
     Answer check(Requests.NewVolumes request) {

@@ -16,7 +16,7 @@ final class KeepData {
     private KeepData() {}
 
     /** @param typed the volume as given on the command line; its size and file system count only if they were typed */
-    static Answer create(CdpCreate command, GroupDefinition group, Requests.NewVolume typed) {
+    static Answer create(CdpCreate command, GroupDefinition group, Requests.NewVolume typed, boolean managedDrbd) {
         Session session = command.session();
         String self = session.await(command.operations().appliance().status()).appliance();
         String device = typed.backing().get(self);
@@ -46,7 +46,7 @@ final class KeepData {
                 typed.onLinkLoss(),
                 typed.backing()));
         Requests.NewVolumes request =
-                new Requests.NewVolumes(group.name(), volume, Optional.empty(), command.wipe, true, false);
+                new Requests.NewVolumes(group.name(), volume, Optional.empty(), command.wipe, true, false, managedDrbd);
         Optional<String> notice = data.pool()
                 .map(pool -> "Pool " + pool.name() + " will be renamed to " + group.name() + "." + typed.name()
                         + ", and the mountpoints of its datasets will move below "

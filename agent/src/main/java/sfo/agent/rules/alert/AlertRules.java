@@ -25,7 +25,10 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
     private static final Predicate<Reason> NOT_SERVED =
             ReasonCode.anyOf(ReasonCode.NOT_SERVED, ReasonCode.RESOURCE_OFFLINE, ReasonCode.WRITES_HELD);
     private static final Predicate<Reason> FAULTS = ReasonCode.anyOf(
-                    ReasonCode.NOT_SERVED, ReasonCode.FILE_SYSTEM_ERRORS, ReasonCode.STANDBY_FAULT)
+                    ReasonCode.NOT_SERVED,
+                    ReasonCode.FILE_SYSTEM_ERRORS,
+                    ReasonCode.DISK_DETACHED,
+                    ReasonCode.STANDBY_FAULT)
             .and(reason -> !reason.resource().isEmpty() && !reason.resource().startsWith("unit:"))
             .or(ReasonCode.DISK_UNWRITABLE::isOf);
 
@@ -94,7 +97,8 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
         List<Alert> alerts = new ArrayList<>();
         for (Reason reason : group.reasons()) {
             if (FAULTS.test(reason) && !reason.resource().startsWith("other:")) {
-                boolean ofOwner = ReasonCode.anyOf(ReasonCode.NOT_SERVED, ReasonCode.FILE_SYSTEM_ERRORS)
+                boolean ofOwner = ReasonCode.anyOf(
+                                ReasonCode.NOT_SERVED, ReasonCode.FILE_SYSTEM_ERRORS, ReasonCode.DISK_DETACHED)
                         .test(reason);
                 alerts.add(new Alert(
                         Kind.RESOURCE_FAILED,

@@ -25,7 +25,6 @@ import sfo.protocol.model.ServiceRun;
 import sfo.protocol.model.ServiceRun.Outcome;
 import sfo.protocol.model.Volume;
 import sfo.protocol.model.Volume.FileSystem;
-import sfo.protocol.model.VolumeKind;
 
 /** Validates and changes a group's auto-services, and decides which snapshots and files a run acts on. */
 public final class AutoRules {
@@ -66,10 +65,10 @@ public final class AutoRules {
         return OWN_CHECKSUMS.contains(volume.fileSystem());
     }
 
-    /** File systems that have what it takes; our own mirror takes snapshots of any. */
+    /** File systems that have what it takes; a managed mirror takes snapshots of any. */
     private static List<FileSystem> able(AutoService service, Volume volume) {
         return switch (service.kind()) {
-            case SNAP -> volume.kind() instanceof VolumeKind.BuiltIn ? List.of(FileSystem.values()) : OWN_CHECKSUMS;
+            case SNAP -> volume.hasManagedMirror() ? List.of(FileSystem.values()) : OWN_CHECKSUMS;
             case SCRUB -> List.of(FileSystem.values());
             case SYNC, TIER ->
                 switch (Destination.parse(service.destination()).kind()) {

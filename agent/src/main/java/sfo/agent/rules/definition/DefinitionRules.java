@@ -345,12 +345,12 @@ public final class DefinitionRules {
                             v.common()
                                     .orElse(c.backing()
                                             .getOrDefault(v.name(), c.rebuilds() ? backing.getOrDefault(in, "") : "")));
+                    Optional<String> given = Optional.ofNullable(c.backing().get(v.name()));
                     return v.on(backing)
                             .withManagedDrbd(v.managedDrbd()
-                                    .map(managed -> managed.replacing(
-                                            like,
-                                            in,
-                                            Optional.ofNullable(c.backing().get(v.name())))));
+                                    .map(managed -> c.out().isPresent()
+                                            ? managed.replacing(like, in, given)
+                                            : managed.adding(in, like, given)));
                 })
                 .toList();
         return d.withInterfaces(interfaces).withVolumes(volumes);
@@ -493,18 +493,23 @@ public final class DefinitionRules {
      */
     public static List<Volume> volumes(
             GroupDefinition d, Collection<GroupDefinition> known, List<Requests.NewVolume> asked) {
-        int port = known.stream()
-                .flatMap(group -> group.volumes().stream())
-                .mapToInt(Volume::port)
-                .max()
-                .orElse(FIRST_PORT - 1);
+        int port = nextPort(known);
         List<Volume> made = new ArrayList<>();
         GroupDefinition sofar = d;
         for (Requests.NewVolume n : asked) {
-            made.add(volume(sofar, n, ++port));
+            made.add(volume(sofar, n, port++));
             sofar = withVolume(sofar, made.get(made.size() - 1));
         }
         return made;
+    }
+
+    /** The port after those of all known volumes. */
+    public static int nextPort(Collection<GroupDefinition> known) {
+        return known.stream()
+                .flatMap(group -> group.volumes().stream())
+                .mapToInt(volume -> volume.port() + 1)
+                .max()
+                .orElse(FIRST_PORT);
     }
 
     /** @param pattern by which they were found, to be remembered */

@@ -10,7 +10,10 @@ import java.util.stream.IntStream;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.ManagedDrbd;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
+import sfo.protocol.model.VolumeKind;
 
 /** Chooses the size, port and minor of a new DRBD resource. */
 public final class ManagedDrbdRules {
@@ -59,6 +62,51 @@ public final class ManagedDrbdRules {
                 firstFree(draft.port(), ports),
                 draft.backing().keySet().stream().collect(Collectors.toMap(member -> member, member -> backing)),
                 Optional.of(new ManagedDrbd(id, firstFree(FIRST_MINOR, minors), draft.backing())));
+    }
+
+    /**
+     * Why DRBD's metadata does not fit behind data that is already on a member's device.
+     *
+     * @param bytes how much of the device the data occupies
+     * @param shrink how to make room instead; empty if there is no way
+     */
+    public static Optional<Reason> withoutRoom(
+            String member, String device, long deviceBytes, long bytes, Optional<String> shrink) {
+        long missing = bytes - ManagedDrbd.capacity(deviceBytes);
+        return missing <= 0
+                ? Optional.empty()
+                : Optional.of(ReasonCode.BACKING_UNUSABLE.blocks(
+                        member + ": " + device + " has no room for DRBD's metadata behind " + bytes + " bytes of data",
+                        "use the built-in mirror, or enlarge the device by "
+                                + (((missing + missing / 32_000) >> 20) + 2) + " MiB"
+                                + shrink.map(how -> ", or " + how).orElse("")));
+    }
+
+    /** How to shrink an unmounted file system so that the metadata fits. Only ext4 can. */
+    public static Optional<String> shrinking(Volume.FileSystem type, String device, long deviceBytes) {
+        return Optional.of("run: e2fsck -f " + device + " && resize2fs " + device + " "
+                        + (ManagedDrbd.capacity(deviceBytes) >> 20) + "M")
+                .filter(command -> type == Volume.FileSystem.EXT4);
+    }
+
+    /** Why a volume cannot be converted to DRBD, whatever its devices are like. */
+    public static Optional<String> againstConversion(GroupDefinition group, Volume volume) {
+        if (!(volume.kind() instanceof VolumeKind.BuiltIn)) {
+            return Optional.of("it does not use the built-in mirror");
+        }
+        return volume.hasPool()
+                ? Optional.of("it is a ZFS pool; expected ext4, XFS or btrfs")
+                : EngineRules.againstDrbd(group.members(), volume.backing(), volume.mode(), volume.onLinkLoss());
+    }
+
+    /** The definition in which {@code planned} has taken the place of {@code former}. */
+    public static GroupDefinition converted(GroupDefinition group, Volume former, Volume planned) {
+        if (!group.volumes().contains(former)) {
+            throw new Invalid("volume", former.name(), "no other change meanwhile; repeat the command");
+        }
+        return group.withVolumes(group.volumes().stream()
+                .map(volume -> volume.equals(former) ? planned : volume)
+                .toList());
     }
 
     private static int firstFree(int from, Set<Integer> used) {

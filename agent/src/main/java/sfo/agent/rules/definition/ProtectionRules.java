@@ -7,7 +7,6 @@ import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Volume;
-import sfo.protocol.model.VolumeKind;
 
 /** Decides which groups can have spares and automatic failover. An invalid definition throws {@link Invalid}. */
 public final class ProtectionRules {
@@ -17,12 +16,12 @@ public final class ProtectionRules {
     /** Returns {@code after} if its volumes suit its members, and automatic failover stays safe. */
     static GroupDefinition checked(GroupDefinition before, GroupDefinition after) {
         for (Volume volume : after.mirroredVolumes()) {
-            if (after.members().size() > 2 && !(volume.kind() instanceof VolumeKind.BuiltIn)) {
+            if (after.members().size() > 2 && !volume.hasManagedMirror()) {
                 throw new Invalid(
                         "members",
                         String.join(", ", after.members()),
-                        "two members, because only the built-in mirror can move its replicas to a spare, and volume "
-                                + volume.name() + " does not use it; for a third vote, run: sfo group set "
+                        "two members, because only the built-in mirror and --engine drbd can move their replicas to a spare, and volume "
+                                + volume.name() + " uses neither; for a third vote, run: sfo group set "
                                 + after.name() + " --witness APPLIANCE");
             }
         }
@@ -58,9 +57,9 @@ public final class ProtectionRules {
                 return Optional.of(
                         "it never accepts loss, and every failover of volume " + volume.name() + " loses writes");
             }
-            if (volume.drbd().isPresent()) {
-                return Optional.of("DRBD can acknowledge writes to volume " + volume.name()
-                        + " without its replica before an isolated appliance is stopped");
+            if (!volume.hasManagedMirror()) {
+                return Optional.of("a DRBD resource that was configured by hand can acknowledge writes to volume "
+                        + volume.name() + " without its replica before an isolated appliance is stopped");
             }
         }
         return Optional.empty();

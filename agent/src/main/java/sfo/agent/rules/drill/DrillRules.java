@@ -23,7 +23,6 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.SmbModules;
 import sfo.protocol.model.Volume;
-import sfo.protocol.model.VolumeKind;
 import sfo.protocol.plan.Phase;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
@@ -48,9 +47,9 @@ public final class DrillRules {
     }
 
     private static Optional<String> withoutCopy(Volume volume) {
-        if (!(volume.kind() instanceof VolumeKind.BuiltIn)) {
+        if (!volume.hasManagedMirror()) {
             return Optional.of(
-                    "does not use the built-in mirror, and no other back end can take a writable point-in-time copy");
+                    "uses neither the built-in mirror nor --engine drbd, and no other back end can take a writable point-in-time copy");
         }
         if (volume.hasPool()) {
             return Optional.of("is a ZFS pool, and an imported copy would keep a failover from importing the pool");

@@ -33,6 +33,7 @@ public final class HealthViews {
     private static ReasonCode code(Fault fault) {
         return switch (fault.kind()) {
             case ERRORS -> ReasonCode.FILE_SYSTEM_ERRORS;
+            case DETACHED -> ReasonCode.DISK_DETACHED;
             case UNKNOWN -> ReasonCode.CHECK_INCOMPLETE;
             default -> ReasonCode.NOT_SERVED;
         };

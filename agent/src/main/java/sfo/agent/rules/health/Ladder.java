@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import sfo.protocol.model.Fault;
 
 /** The response to a fault of the active appliance: repair it in place, then hand the group over, then stop. */
@@ -32,7 +33,7 @@ public final class Ladder {
      */
     public static Rung rung(Fault fault, Duration age, int repairs) {
         Rung rung = switch (fault.kind()) {
-            case DISK, LINK -> Rung.HAND_OVER;
+            case DISK, DETACHED, LINK -> Rung.HAND_OVER;
             case DAEMON, SERVER -> repairs < MOST_REPAIRS ? Rung.REPAIR : Rung.HAND_OVER;
             // A file system that hangs above working storage is frozen, and cannot be unmounted.
             case VOLUME -> fault.hangs() ? Rung.STOP : repairs < MOST_REPAIRS ? Rung.REPAIR : Rung.HAND_OVER;
@@ -48,7 +49,7 @@ public final class Ladder {
         return fault.kind() == Fault.Kind.LINK ? LINK_GRACE : Duration.ZERO;
     }
 
-    /** The outage to deal with first. A fault of the storage explains those of the servers above it. */
+    /** The fault to deal with first. A fault of the storage explains those of the servers above it. */
     public static Optional<Fault> cause(List<Fault> faults) {
         List<Fault.Kind> order = List.of(
                 Fault.Kind.DAMAGE,
@@ -57,8 +58,11 @@ public final class Ladder {
                 Fault.Kind.VOLUME,
                 Fault.Kind.SERVER,
                 Fault.Kind.LINK,
+                Fault.Kind.DETACHED,
                 Fault.Kind.OTHER);
-        return faults.stream().filter(Fault::isOutage).min(Comparator.comparing(fault -> order.indexOf(fault.kind())));
+        return faults.stream()
+                .filter(fault -> order.contains(fault.kind()))
+                .min(Comparator.comparing(fault -> order.indexOf(fault.kind())));
     }
 
     /**
@@ -66,6 +70,6 @@ public final class Ladder {
      * never sends the group back to where it has just come from.
      */
     public static boolean staysBehind(Fault fault) {
-        return fault.kind() == Fault.Kind.DISK || fault.kind() == Fault.Kind.LINK;
+        return Set.of(Fault.Kind.DISK, Fault.Kind.DETACHED, Fault.Kind.LINK).contains(fault.kind());
     }
 }

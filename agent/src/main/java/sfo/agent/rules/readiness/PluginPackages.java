@@ -66,7 +66,7 @@ public final class PluginPackages {
         add(all, "xfsprogs", Volume.XFS_PLUGIN);
         add(all, "btrfs-progs", Volume.BTRFS_TOOLS_PLUGIN, Volume.BTRFS_PLUGIN);
         add(all, "zfsutils-linux", "ImportedPool", Volume.ZFS_PLUGIN);
-        add(all, "drbd-utils kmod", Volume.DRBD_PLUGIN);
+        add(all, "drbd-utils kmod dmsetup", Volume.DRBD_PLUGIN);
         add(all, "sg3-utils", Volume.RESERVATIONS_PLUGIN);
         add(all, "open-iscsi", Volume.SESSIONS_PLUGIN);
         add(all, "samba samba-common-bin", "SmbServer");

@@ -11,6 +11,8 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import sfo.agent.rules.definition.AutoRules;
+import sfo.agent.rules.group.LeaseRules;
 import sfo.protocol.control.Views.PluginView;
 import sfo.protocol.control.Views.SurveyView;
 import sfo.protocol.model.AutoService;
@@ -19,6 +21,7 @@ import sfo.protocol.model.Domain;
 import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.KernelServer;
+import sfo.protocol.model.Lease;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.ReasonCode;
@@ -121,6 +124,18 @@ public final class Prerequisites {
             used.put(Feature.SPARES, "mirrored volumes in a group of three or more");
         }
         group.autoFailover().ifPresent(on -> used.put(Feature.AUTO_FAILOVER, "automatic failover"));
+        LeaseRules.shortest(group)
+                .filter(Lease::isShort)
+                .ifPresent(lease -> used.put(Feature.SHORT_LEASE, "a lease below 4 s"));
+        boolean imaged = group.services().stream()
+                .anyMatch(service -> service.kind() == AutoService.Kind.SNAP
+                        && group.volume(service.volume())
+                                .filter(v -> v.managedDrbd().isPresent() && !AutoRules.hasChecksums(v))
+                                .isPresent());
+        if (hasVolume(group, v -> v.managedDrbd().isPresent())
+                && (imaged || group.members().size() > 2 || group.autoFailover().isPresent())) {
+            used.put(Feature.DRBD_ENGINE, "automatic failover, spares or snapshots with --engine drbd");
+        }
         group.drills().ifPresent(schedule -> used.put(Feature.DRILLS, "scheduled drills"));
         group.units().forEach(unit -> used.put(Feature.UNITS, "the systemd units of a group"));
         group.servers().ifPresent(settings -> used.put(Feature.SERVER_SETTINGS, "--durability and --nfs-lease"));

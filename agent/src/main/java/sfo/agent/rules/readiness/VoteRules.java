@@ -9,7 +9,6 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ReplicaRecord;
-import sfo.protocol.model.VolumeKind;
 import sfo.protocol.peer.GroupMessage.Propose.Basis;
 
 /** What follows from a {@link ReplicaRecord} for a voter and for a candidate (ADR 0011). */
@@ -29,14 +28,21 @@ public final class VoteRules {
         }
         boolean holds = !group.mirroredVolumes().isEmpty()
                 && group.mirroredVolumes().stream()
-                        .allMatch(volume ->
-                                volume.kind() instanceof VolumeKind.BuiltIn && !volume.mirrorsAsynchronously());
-        return holds ? Optional.empty() : Optional.of("the synchronous built-in mirror for every volume");
+                        .allMatch(volume -> volume.hasManagedMirror() && !volume.mirrorsAsynchronously());
+        return holds
+                ? Optional.empty()
+                : Optional.of("managed DRBD or the synchronous built-in mirror for every volume");
     }
 
     /** Whether a failover is decided by the voters' records. */
     public static boolean decides(GroupDefinition group, ReplicaRecord record) {
         return record.enforced() && against(group).isEmpty();
+    }
+
+    /** Whether no DRBD primary of the group can write alone unknown to the voters. DRBD has no timed hold. */
+    public static boolean restrainsDrbd(GroupDefinition group, ReplicaRecord record) {
+        return decides(group, record)
+                || group.volumes().stream().allMatch(volume -> volume.drbd().isEmpty());
     }
 
     /** Whether a voter with this record agrees that the candidate's replica has every acknowledged write. */

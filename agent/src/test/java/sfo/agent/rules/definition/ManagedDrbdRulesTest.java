@@ -3,16 +3,29 @@ package sfo.agent.rules.definition;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.readiness.Prerequisites;
+import sfo.agent.rules.readiness.VoteRules;
+import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
 import sfo.protocol.json.Json;
+import sfo.protocol.model.AutoFailover;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Lease;
 import sfo.protocol.model.ManagedDrbd;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.ReplicaRecord;
+import sfo.protocol.model.Terms;
 import sfo.protocol.model.Volume;
 
 class ManagedDrbdRulesTest {
@@ -64,6 +77,59 @@ class ManagedDrbdRulesTest {
         Volume volume = plan(0, List.of());
         assertThat(Json.read(Json.text(volume), Volume.class)).isEqualTo(volume);
         assertThat(Json.text(DRAFT)).doesNotContain("managedDrbd");
+    }
+
+    @Test
+    void aSpareGetsADeviceAndLosesItWhenItLeaves() {
+        var joining = new Requests.MembersChange(
+                "files", Optional.empty(), Optional.of("c"), Map.of(), Map.of(), Optional.empty());
+        GroupDefinition three = DefinitionRules.withMembers(group(), joining, "a");
+        assertThat(three.volumes().get(0).managedDrbd().orElseThrow().devices()).containsOnlyKeys("a", "b", "c");
+        assertThat(three.on(three.terms().of("a", List.of("a", "c")))
+                        .volumes()
+                        .get(0)
+                        .managedDrbd()
+                        .orElseThrow()
+                        .devices())
+                .containsOnlyKeys("a", "c");
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {16L << 20, 1L << 30, 20L << 40})
+    void theAdvisedEnlargementMakesRoom(long bytes) {
+        Reason full = ManagedDrbdRules.withoutRoom("a", "/dev/sdb", bytes, bytes, Optional.empty())
+                .orElseThrow();
+        long more = Long.parseLong(full.mend().replaceAll("\\D", "")) << 20;
+        assertThat(ManagedDrbdRules.withoutRoom("a", "/dev/sdb", bytes + more, bytes, Optional.empty()))
+                .isEmpty();
+    }
+
+    @Test
+    void onlyABuiltInMirrorOnDevicesIsConverted() {
+        assertThat(ManagedDrbdRules.againstConversion(Sample.group(), DRAFT)).isEmpty();
+        assertThat(ManagedDrbdRules.againstConversion(Sample.group(), DRAFT.on(Map.of("a", "/dev/sdb", "b", ""))))
+                .isPresent();
+        assertThat(ManagedDrbdRules.againstConversion(group(), group().volumes().get(0)))
+                .isPresent();
+    }
+
+    @Test
+    void automaticFailoverNeedsTheVoteAndCurrentVoters() {
+        GroupDefinition automatic = ProtectionRules.withAutoFailover(
+                group().on(new Terms(List.of("w"), Optional.of(new Lease(4)))),
+                Optional.of(AutoFailover.on(Instant.EPOCH)));
+        Claim claim = Sample.claim(1, "a");
+        assertThat(VoteRules.restrainsDrbd(automatic, new ReplicaRecord(claim, 1, "b", true)))
+                .isTrue();
+        assertThat(VoteRules.restrainsDrbd(automatic, new ReplicaRecord(claim, 1, "", false)))
+                .isFalse();
+        List<String> released = Feature.supported().stream()
+                .filter(name -> !name.equals(Feature.DRBD_ENGINE.name()))
+                .toList();
+        assertThat(Prerequisites.toVote(
+                        automatic,
+                        new Views.SurveyView("w", List.of(), List.of(), true, List.of(), List.of(), released)))
+                .hasValueSatisfying(reason -> assertThat(reason.code()).isEqualTo(ReasonCode.UPGRADE_NEEDED.code()));
     }
 
     @Test

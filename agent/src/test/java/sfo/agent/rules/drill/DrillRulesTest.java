@@ -17,6 +17,7 @@ import sfo.protocol.model.DrillSchedule;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Step;
 
@@ -66,11 +67,7 @@ class DrillRulesTest {
     void otherBackEndsSayThatTheyCannotBeCopied(String backing) {
         GroupDefinition other =
                 GROUP.withVolumes(List.of(GROUP.volumes().get(0).on(Map.of("a", backing, "b", backing))));
-        assertThat(DrillRules.unsupported(other))
-                .singleElement()
-                .extracting(Reason::text)
-                .asString()
-                .contains("volume tank does not use the built-in mirror");
+        assertThat(DrillRules.unsupported(other)).singleElement().matches(ReasonCode.DRILL_IMPOSSIBLE::isOf);
         assertThat(DrillRules.findings(
                         other.withDrills(Optional.of(new DrillSchedule("@daily", "UTC", NOON))), Optional.empty()))
                 .extracting(Reason::code)

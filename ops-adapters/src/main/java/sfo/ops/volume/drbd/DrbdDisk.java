@@ -2,6 +2,7 @@ package sfo.ops.volume.drbd;
 
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.function.Function;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
@@ -17,8 +18,11 @@ final class DrbdDisk {
     private final Exec exec;
     private final DiskIdFile file;
     private final String group;
+    private final Function<Volume, Optional<Path>> managed;
 
-    DrbdDisk(Exec exec, DiskIdFile file, String group) {
+    /** @param managed the backing device of a managed volume */
+    DrbdDisk(Exec exec, DiskIdFile file, String group, Function<Volume, Optional<Path>> managed) {
+        this.managed = managed;
         this.exec = exec;
         this.file = file;
         this.group = group;
@@ -43,10 +47,13 @@ final class DrbdDisk {
         DiskContent found = DiskContent.read(exec, device, volume, call);
         if (!found.uuid().equals(expected.get().uuid())) {
             String resource = DrbdVolume.resource(volume);
+            String remedy = volume.managedDrbd().isPresent()
+                    ? ""
+                    : ". Run drbdadm down " + resource
+                            + " and put the right disk's /dev/disk/by-id path in the resource's configuration. If the disk"
+                            + " was replaced on purpose, run: drbdadm create-md " + resource + " && rm " + file.path();
             throw new HostException(device + " is not the disk of volume " + group + "/" + volume.name() + ": found "
-                    + found.describe() + ", expected UUID " + expected.get().uuid() + ". Run drbdadm down " + resource
-                    + " and put the right disk's /dev/disk/by-id path in the resource's configuration. If the disk was"
-                    + " replaced on purpose, run: drbdadm create-md " + resource + " && rm " + file.path());
+                    + found.describe() + ", expected UUID " + expected.get().uuid() + remedy);
         }
     }
 
@@ -75,7 +82,11 @@ final class DrbdDisk {
         file.delete();
     }
 
-    private Path device(Volume volume, Call call) throws HostException {
+    Path device(Volume volume, Call call) throws HostException {
+        Optional<Path> backing = managed.apply(volume);
+        if (backing.isPresent()) {
+            return backing.get();
+        }
         String path = DrbdVolume.admin(exec, volume, call, "sh-ll-dev");
         if (!path.matches("/\\p{Print}+")) {
             throw new HostException(

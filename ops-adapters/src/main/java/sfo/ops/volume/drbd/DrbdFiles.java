@@ -10,13 +10,21 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
 import sfo.config.load.Settings;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
@@ -27,25 +35,39 @@ import sfo.protocol.model.Volume;
  * The files of managed DRBD resources. The resource file is in a directory that a reboot empties, and DRBD's configuration
  * directory only includes it. So drbdadm knows the resource while the agent runs, but nothing can start it at boot.
  *
- * @param addresses the mirror address of each appliance
+ * @param addresses the mirror address of each appliance, including those that have joined since the start
  * @param resyncLimit in bytes per second; 0 for no limit
  * @param data holds the secrets
  * @param etc DRBD's configuration directory
  * @param run holds the resource files
  */
-public record DrbdFiles(String self, Map<String, String> addresses, long resyncLimit, Path data, Path etc, Path run) {
+public record DrbdFiles(
+        String self, Supplier<Map<String, String>> addresses, long resyncLimit, Path data, Path etc, Path run) {
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final String SECRET = "[0-9a-f]{48}";
     /** The largest rate that DRBD accepts, in KiB/s. */
     private static final long MAX_RATE = 4 << 20;
 
+    private static final Pattern PEER = Pattern.compile("(?m)^# Peer: (\\S+)$");
+
+    /**
+     * What a resource file says besides the volume's definition.
+     *
+     * @param peer the member to connect to; by default the one that the file names, or the only other one
+     * @param layer the device that DRBD uses instead of the disk
+     * @param holds whether a primary freezes when it loses its replica
+     */
+    record Local(Optional<String> peer, Optional<Path> layer, boolean holds) {}
+
     public static DrbdFiles of(Settings settings) {
-        Map<String, String> addresses = new HashMap<>();
-        settings.peers().forEach(peer -> addresses.put(peer.appliance(), peer.mirrorAddress()));
-        addresses.put(settings.appliance(), settings.mirrorAddress());
         return new DrbdFiles(
                 settings.appliance(),
-                addresses,
+                () -> {
+                    Map<String, String> addresses = new HashMap<>();
+                    settings.peers().forEach(peer -> addresses.put(peer.appliance(), peer.mirrorAddress()));
+                    addresses.put(settings.appliance(), settings.mirrorAddress());
+                    return addresses;
+                },
                 settings.resyncLimit(),
                 settings.data().resolve("drbd"),
                 Path.of("/etc/drbd.d"),
@@ -107,24 +129,79 @@ public record DrbdFiles(String self, Map<String, String> addresses, long resyncL
     }
 
     /** Writes the files that are missing or outdated. Does nothing for a volume that is not managed on this appliance. */
-    void publish(String group, Volume volume) throws HostException {
+    void publish(String group, Volume volume, Local local) throws HostException {
         if (volume.managedDrbd()
                 .filter(managed -> managed.devices().containsKey(self))
                 .isPresent()) {
             requireNotForeign(volume);
             String host =
                     read(Path.of("/proc/sys/kernel/hostname")).orElse(self).strip();
-            write(resourceFile(volume), text(volume, host, secret(group, volume)));
+            write(resourceFile(volume), text(volume, host, secret(group, volume), local));
             write(stub(volume), stubText(volume));
         }
     }
 
+    boolean isPeer(Volume volume, String member) {
+        return !member.equals(self)
+                && volume.managedDrbd().orElseThrow().devices().containsKey(member);
+    }
+
+    /** The member that has this mirror address. */
+    String memberAt(Volume volume, String address) throws HostException {
+        List<String> peers = peers(volume);
+        return peers.stream()
+                .filter(member ->
+                        peers.size() == 1 || address.equals(addresses.get().get(member)))
+                .findFirst()
+                .orElseThrow(() ->
+                        new HostException("no member has the mirror address " + address + " in sfo.peers on " + self));
+    }
+
+    private List<String> peers(Volume volume) {
+        return volume.managedDrbd().orElseThrow().devices().keySet().stream()
+                .filter(member -> !member.equals(self))
+                .sorted()
+                .toList();
+    }
+
+    /** The peer of the running resource. The file of an earlier release names none, because there was only one. */
+    Optional<String> publishedPeer(Volume volume) throws HostException {
+        return read(resourceFile(volume))
+                .flatMap(text -> PEER.matcher(text)
+                        .results()
+                        .map(match -> match.group(1))
+                        .findFirst()
+                        .or(() -> peers(volume).stream().findFirst()));
+    }
+
+    /** DRBD 9 has moved the fencing option from the disk to the connection. */
+    static boolean isVersion9() throws HostException {
+        return read(Path.of("/proc/drbd")).orElse("").startsWith("version: 9");
+    }
+
+    /** A member that is no longer the standby must not be able to take the place of the one that is. */
+    private String secretOfPair(Volume volume, ManagedDrbd.Secret secret, Set<String> pair) {
+        try {
+            Mac mac = Mac.getInstance("HmacSHA256");
+            mac.init(new SecretKeySpec(secret.value().getBytes(StandardCharsets.US_ASCII), mac.getAlgorithm()));
+            byte[] derived = mac.doFinal(String.join(" ", pair).getBytes(StandardCharsets.UTF_8));
+            return DrbdLink.hasSpares(volume) ? HexFormat.of().formatHex(derived, 0, 24) : secret.value();
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("every Java platform has HmacSHA256", e);
+        }
+    }
+
     /** drbdadm finds its own section by {@code uname -n}. The other section's name only has to differ. */
-    String text(Volume volume, String host, ManagedDrbd.Secret secret) throws HostException {
+    String text(Volume volume, String host, ManagedDrbd.Secret secret, Local local) throws HostException {
         ManagedDrbd managed = volume.managedDrbd().orElseThrow();
+        String peer = Stream.of(local.peer().stream(), publishedPeer(volume).stream(), peers(volume).stream())
+                .flatMap(candidates -> candidates)
+                .filter(member -> isPeer(volume, member))
+                .findFirst()
+                .orElseThrow(() -> new HostException("volume " + volume.name() + " has no disk on another member"));
+        Set<String> pair = new TreeSet<>(List.of(self, peer));
         StringBuilder hosts = new StringBuilder();
-        for (Map.Entry<String, String> device : new TreeMap<>(managed.devices()).entrySet()) {
-            String member = device.getKey();
+        for (String member : pair) {
             String name = member.equals(self) ? host : member.equalsIgnoreCase(host) ? member + ".peer" : member;
             hosts.append(String.format(
                     Locale.ROOT,
@@ -143,15 +220,23 @@ public record DrbdFiles(String self, Map<String, String> addresses, long resyncL
                     address(member),
                     volume.port(),
                     managed.minor(),
-                    device.getValue(),
-                    (volume.bytes() + 4095) / 4096 * 4));
+                    local.layer()
+                            .filter(layer -> member.equals(self))
+                            .map(Path::toString)
+                            .orElse(managed.devices().get(member)),
+                    ManagedDrbd.deviceBytes(volume.bytes()) >> 10));
         }
         long rate = resyncLimit == 0 ? MAX_RATE : Math.max(250, Math.min(MAX_RATE, resyncLimit >> 10));
+        String fencing = "fencing " + (local.holds() ? "resource-and-stonith" : "dont-care") + ";";
+        boolean version9 = isVersion9();
+        // The handler never lets a frozen primary continue, which one in the host's common section might.
         return String.format(
                 Locale.ROOT,
                 """
             # Written by simple-failover. Changes are overwritten.
+            # Peer: %s
             resource "%s" {
+              handlers { fence-peer "exit 1"; }
               net {
                 protocol C;
                 cram-hmac-alg sha256;
@@ -164,9 +249,10 @@ public record DrbdFiles(String self, Map<String, String> addresses, long resyncL
                 max-buffers 8000;
                 after-sb-0pri disconnect;
                 after-sb-1pri disconnect;
-                after-sb-2pri disconnect;
+                after-sb-2pri disconnect;%s
               }
               disk {
+                on-io-error detach;%s
                 al-extents 6007;
                 c-plan-ahead 10;
                 c-fill-target 2M;
@@ -176,8 +262,11 @@ public record DrbdFiles(String self, Map<String, String> addresses, long resyncL
               }
             %s}
             """,
+                peer,
                 DrbdVolume.resource(volume),
-                secret.value(),
+                secretOfPair(volume, secret, pair),
+                version9 ? "\n    " + fencing : "",
+                version9 ? "" : "\n    " + fencing,
                 Math.min(rate, 100 << 10),
                 Math.min(rate, 20 << 10),
                 rate,
@@ -185,7 +274,7 @@ public record DrbdFiles(String self, Map<String, String> addresses, long resyncL
     }
 
     private String address(String member) throws HostException {
-        String configured = addresses.get(member);
+        String configured = addresses.get().get(member);
         if (configured == null) {
             throw new HostException(member + " is not in sfo.peers on " + self);
         }
@@ -237,7 +326,7 @@ public record DrbdFiles(String self, Map<String, String> addresses, long resyncL
         }
     }
 
-    private static void delete(Path file) throws HostException {
+    static void delete(Path file) throws HostException {
         try {
             Durable.delete(file);
         } catch (IOException e) {

@@ -33,7 +33,8 @@ final class DrbdFindings {
                                 + ", which acknowledges writes before they are on the replica's disk. A failover can lose them",
                         "Fail over with --accept-loss. To prevent future loss, set protocol C" + adjust));
             }
-            if (peer.value("fencing").equals("resource-and-stonith")) {
+            if (peer.value("fencing").equals("resource-and-stonith")
+                    && volume.managedDrbd().isEmpty()) {
                 reasons.add(stall(
                         subject + " has fencing resource-and-stonith, so after losing the replica, writes stall"
                                 + " until the fence-peer handler succeeds",

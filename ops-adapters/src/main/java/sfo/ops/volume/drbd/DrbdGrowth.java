@@ -36,6 +36,16 @@ public record DrbdGrowth(DrbdMirror mirror, Exec exec) implements DeviceGrowth {
     }
 
     @Override
+    public void prepare(String group, Volume volume, long prepared, Call call) throws HostException {
+        DrbdVolume side = mirror.side(group, volume.name());
+        synchronized (side) {
+            if (side.backing(volume).isPresent()) {
+                side.layer(volume).fit(call);
+            }
+        }
+    }
+
+    @Override
     public void resize(String group, Volume volume, Growth.Replica replica, Call call) throws HostException {
         if (bytes(group, volume, call) >= volume.bytes()) {
             return;

@@ -1,7 +1,9 @@
 package sfo.ops.volume.drbd;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,14 +25,20 @@ import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
+import sfo.ops.autoservice.Snapshots;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Tools;
-import sfo.ops.volume.Backing;
+import sfo.ops.server.RunFiles;
 import sfo.ops.volume.DiskIdFile;
 import sfo.ops.volume.DrbdProvider;
+import sfo.ops.volume.ExistingVolumes;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.MirroredAdapter;
+import sfo.ops.volume.PointInTimeCopy;
+import sfo.ops.volume.SnapshotImages;
 import sfo.ops.volume.SplitBrainCopy;
+import sfo.ops.volume.VolumeHealth;
+import sfo.ops.volume.fs.FileSystemFreeze;
 import sfo.ops.volume.fs.FileSystems;
 import sfo.ops.volume.state.Claims;
 import sfo.ops.volume.state.MirrorRecord;
@@ -69,6 +77,9 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     /** Resources of which the kernel has told since they were looked at. */
     private final Set<String> told = ConcurrentHashMap.newKeySet();
 
+    /** What the listeners were last told of, by volume. Only the watcher touches it. */
+    private final Map<String, List<?>> announced = new HashMap<>();
+
     /** Only the watcher touches it. */
     private @Nullable Process events;
 
@@ -106,7 +117,11 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     /** A reboot removes the resource file of a managed volume. */
     private static void restore(DrbdVolume side) {
         try {
-            side.publish(side.file.need().volume());
+            Volume volume = side.file.need().volume();
+            side.publish(volume);
+            if (side.backing(volume).isPresent()) {
+                side.layer(volume).resume(Call.within(LOOK));
+            }
         } catch (HostException e) {
             LOG.warn("Cannot configure DRBD for {}/{}: {}", side.file.group, side.file.volume, e.getMessage());
         }
@@ -114,7 +129,61 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
 
     DrbdProvisioning provisioning() throws HostException {
         return new DrbdProvisioning(
-                files.orElseThrow(() -> new HostException("this appliance cannot create DRBD resources")), exec);
+                files.orElseThrow(() -> new HostException("this appliance cannot create DRBD resources")),
+                exec,
+                this::side);
+    }
+
+    /** @param devices inspects a device that no resource uses */
+    public ExistingVolumes existingOn(ExistingVolumes devices) {
+        return new DrbdExistingVolumes(this, devices);
+    }
+
+    /** Whether a creation from existing data was interrupted, or has not been served yet. */
+    public boolean isKeeping(String group, String volume) {
+        return Files.exists(data.resolve(group).resolve(volume + ".keep"));
+    }
+
+    public boolean isRecorded(String group, String volume) throws HostException {
+        return side(group, volume).file.record().isPresent();
+    }
+
+    /** Records a managed volume whose disk another engine has left in this state. */
+    public void takeOver(MirrorRecord record, Call call) throws HostException {
+        DrbdVolume side = side(record.group(), record.volume().name());
+        synchronized (side) {
+            side.files().secret(record.group(), record.volume());
+            provisioning().requireCapacity(record.volume());
+            side.initialize(record, call);
+        }
+    }
+
+    public VolumeHealth health(String group, Volume volume, VolumeHealth device) {
+        return new DrbdHealth(exec, side(group, volume.name()), volume, device);
+    }
+
+    /** See {@link PointInTimeCopy.Factory}. */
+    public PointInTimeCopy copy(String group, Volume volume, Path scratch, Path run) {
+        return new DrbdCopies.ForDrill(side(group, volume.name()), volume, scratch, run);
+    }
+
+    /** Of the blocks of a managed volume; empty for any other. */
+    public Optional<Snapshots> snapshots(String group, String volume) throws HostException {
+        DrbdVolume side = side(group, volume);
+        return side.file
+                .record()
+                .map(MirrorRecord::volume)
+                .filter(it -> it.managedDrbd().isPresent())
+                .map(it -> new SnapshotImages(
+                        group,
+                        it,
+                        data.resolve(group),
+                        new DrbdCopies.ForImage(exec, side, it, new FileSystemFreeze(exec, () -> managedDevice(it)))));
+    }
+
+    @Override
+    public Optional<OnlineVerification> verification(String group, Volume volume) {
+        return volume.managedDrbd().map(managed -> new DrbdVerification(side(group, volume.name()), volume));
     }
 
     @Override
@@ -153,7 +222,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     /** One process tells of all resources. While it does not run, each is asked. */
     private void tick() {
         boolean listens = events != null && events.isAlive();
-        if (!listens && !sides.isEmpty()) {
+        if (!listens && sides.values().stream().anyMatch(side -> Files.exists(side.file.sibling("json")))) {
             try {
                 events = exec.follow(List.of("drbdsetup", "events2"), this::hear);
             } catch (HostException e) {
@@ -182,7 +251,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 key -> new DrbdVolume(
                         exec,
                         new RecordFile(group, volume, data.resolve(group)),
-                        new DrbdDisk(exec, DiskIdFile.of(data, group, volume), group),
+                        DiskIdFile.of(data, group, volume),
                         files));
     }
 
@@ -236,11 +305,17 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
             boolean changed = false;
             synchronized (side) {
                 Optional<MirrorRecord> record = side.file.record();
-                if (record.filter(r -> told.test(r) || !record.equals(side.looked))
-                        .isPresent()) {
-                    changed = examine(side, Call.within(LOOK));
+                if (record.isEmpty()) {
+                    return;
+                }
+                if (told.test(record.get())
+                        || !record.equals(side.looked)
+                        || isOverdue(side, record.get().volume())) {
+                    MirrorState is = new DrbdObserver(side).examine(Call.within(LOOK));
                     side.looked = side.file.record();
-                } else if (record.filter(r -> r.sync() == Sync.REPLICATING).isPresent()) {
+                    List<?> summary = List.of(is.role(), is.sync(), is.link(), is.hold(), is.copies(), is.detail());
+                    changed = !summary.equals(announced.put(name, summary));
+                } else if (record.get().sync() == Sync.REPLICATING) {
                     side.file.alive(RecordStamps.now());
                 }
             }
@@ -253,31 +328,13 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         }
     }
 
-    /** @return whether anything is another than before */
-    boolean examine(DrbdVolume side, Call call) throws HostException {
-        MirrorRecord record = side.file.need();
-        MirrorState is = side.state(record, call);
-        if (is.sync() == Sync.REPLICATING) {
-            side.file.alive(RecordStamps.now());
-        }
-        if (is.sync() == Sync.REPLICATING || (is.role() == Role.PRIMARY && is.sync() != Sync.FAILED)) {
-            try {
-                side.disk.learn(record.volume(), call);
-            } catch (HostException e) {
-                // The state must still be recorded. The next probe tries again.
-                LOG.warn("Cannot record the disk identity of {}/{}: {}", is.group(), is.volume(), e.getMessage());
-            }
-        }
-        boolean ended = record.role() == Role.PRIMARY && is.role() != Role.PRIMARY;
-        if (ended || is.sync() == Sync.FAILED || is.sync() == record.sync()) {
-            return false;
-        }
-        boolean stillBehind = is.sync() == Sync.SYNCING && record.sync() == Sync.SOLO;
-        side.file.save(
-                is.sync() == Sync.LOST
-                        ? record.was(is.role(), Sync.LOST, side.file.lastAlive(record), record.boot())
-                        : record.as(is.role(), is.sync(), stillBehind ? record.since() : RecordStamps.now()));
-        return true;
+    /** Whether something has changed of which the kernel tells nothing. */
+    private static boolean isOverdue(DrbdVolume side, Volume volume) throws HostException {
+        return side.backing(volume).isPresent()
+                && (side.older(volume).dropIfShortOfSpace(Call.within(LOOK))
+                        || side.reported
+                                .filter(now -> side.link.isUninvited(volume, now))
+                                .isPresent());
     }
 
     @Override
@@ -289,8 +346,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 return Unrecorded.state(group, volume);
             }
             try {
-                examine(side, call);
-                return SplitBrainCopy.listed(side.state(side.file.need(), call), data.resolve(group));
+                return SplitBrainCopy.listed(new DrbdObserver(side).examine(call), data.resolve(group));
             } catch (HostException e) {
                 MirrorRecord is = record.get();
                 return new MirrorState(
@@ -366,7 +422,9 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                     side.disk.requireBlank(volume, call);
                 }
             }
-            side.connect(volume, call);
+            if (!DrbdLink.hasSpares(volume)) {
+                side.connect(volume, call);
+            }
             if (side.file.record().isEmpty()) {
                 side.file.save(MirrorRecord.fresh(group, volume));
             }
@@ -382,7 +440,13 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
 
     /** The device that is the volume while it is primary, by its number: links by name are udev's. */
     private Path device(Volume volume, Call call) throws HostException {
-        return Path.of(DrbdVolume.admin(exec, volume, call, "sh-dev"));
+        return volume.managedDrbd().isPresent()
+                ? managedDevice(volume)
+                : Path.of(DrbdVolume.admin(exec, volume, call, "sh-dev"));
+    }
+
+    static Path managedDevice(Volume volume) {
+        return Path.of("/dev/drbd" + volume.managedDrbd().orElseThrow().minor());
     }
 
     @Override
@@ -407,70 +471,13 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     public Target openTarget(String group, Volume volume, Claim claim, boolean equal, Call call) throws HostException {
         DrbdVolume side = side(group, volume.name());
         synchronized (side) {
-            DrbdStatus now = side.up(volume, call);
-            MirrorRecord record = side.file.need();
-            if (now.isPrimary()) {
-                throw new HostException("volume " + volume.name() + " is primary on this appliance under claim "
-                        + record.claim().tag() + " and cannot accept writes from another primary; release it first");
-            }
-            Claims.refuseStale(record, claim);
-            if (!now.isConnected() && !now.isInconsistent()) {
-                side.disk.requireSame(volume, call);
-            }
-            if (!now.isConnected() && !side.isDiscarding(now) && side.wroteAlone(volume, call)) {
-                keep(side, record, call);
-                side.giveUp(volume, call); // whoever asks was allowed to
-            }
-            boolean same = record.role() == Role.SECONDARY
-                    && record.claim().equals(claim)
-                    && !record.session().isEmpty();
-            String session = same ? record.session() : RecordStamps.newSession();
-            Sync sync = record.role() == Role.PRIMARY ? Sync.LOST : record.sync();
-            side.file.save(record.of(volume)
-                    .under(claim)
-                    .after(Optional.empty())
-                    .linked(session, "", Optional.empty())
-                    .as(Role.SECONDARY, sync, record.since()));
-            side.connect(volume, call);
+            String session = new DrbdReplica(exec, side, volume).open(claim, call);
             return new Target(
                     volume.name(),
                     address,
                     volume.port(),
                     String.join("/", group, volume.name(), claim.tag(), session));
         }
-    }
-
-    /** Copies what clients wrote here alone; a promotion that was taken back before it served left nothing of theirs. */
-    private void keep(DrbdVolume side, MirrorRecord record, Call call) throws HostException {
-        if (record.sync() != Sync.SOLO && record.role() != Role.PRIMARY) {
-            return;
-        }
-        SplitBrainCopy kept = side.kept;
-        if (kept == null || kept.failed() || !kept.isOf(record)) {
-            kept = SplitBrainCopy.begin(
-                    exec, below(side, record.volume(), call), data.resolve(record.group()), record, call);
-            side.kept = kept;
-        }
-        kept.need(call);
-        side.kept = null;
-    }
-
-    /** The disk below the resource, which can be read whatever its role. Its file system has all of it, whatever size the volume was given. */
-    private Backing below(DrbdVolume side, Volume volume, Call call) throws HostException {
-        long bytes = side.status(volume, call)
-                .map(DrbdStatus::bytes)
-                .filter(size -> size > 0)
-                .orElseThrow(() -> new HostException("DRBD resource " + DrbdVolume.resource(volume)
-                        + " reports no size; run: drbdadm up " + DrbdVolume.resource(volume)));
-        Volume whole = new Volume(
-                volume.name(),
-                bytes,
-                volume.fileSystem(),
-                volume.mode(),
-                volume.onLinkLoss(),
-                volume.port(),
-                volume.backing());
-        return new Backing(Path.of(side.admin(volume, call, "sh-ll-dev")), whole);
     }
 
     @Override
@@ -484,7 +491,10 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         synchronized (side) {
             MirrorRecord record = side.file.need();
             Claims.refuseStale(record, claim);
-            if (side.status(volume, call).filter(DrbdStatus::isEqual).isPresent() && record.role() != Role.PRIMARY) {
+            if (side.status(volume, call)
+                            .filter(now -> now.isEqual() || now.hasEveryWrite())
+                            .isPresent()
+                    && record.role() != Role.PRIMARY) {
                 side.file.save(record.under(claim)
                         .linked(link, "", Optional.empty())
                         .as(Role.SECONDARY, Sync.REPLICATING, RecordStamps.now()));
@@ -505,7 +515,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     public void closeTarget(String group, Volume volume, boolean inOrder, Call call) throws HostException {
         DrbdVolume side = side(group, volume.name());
         synchronized (side) {
-            examine(side, call);
+            new DrbdObserver(side).examine(call);
         }
     }
 
@@ -526,6 +536,17 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 other.begins();
             }
             String session = target.export().substring(target.export().lastIndexOf('/') + 1);
+            if (volume.managedDrbd().isPresent()) {
+                if (now.frozen()) {
+                    throw new HostException("the writes to volume " + volume.name() + " wait for the replica vote");
+                }
+                side.link.pairWith(volume, side.files().memberAt(volume, target.host()), call);
+                if (!equal) {
+                    // The vote tells links apart by name, and the replica offers its last one again.
+                    session =
+                            record.target().equals(Optional.of(target)) ? record.session() : RecordStamps.newSession();
+                }
+            }
             side.file.save(record.of(volume).under(claim).linked(session, "", Optional.of(target)));
             side.connect(volume, call);
         }
@@ -536,6 +557,24 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         DrbdVolume side = side(group, volume.name());
         synchronized (side) {
             side.file.save(side.file.need().served());
+            side.keeping.clear();
+        }
+    }
+
+    @Override
+    public void holdUntilReleased(String group, Volume volume, boolean hold) {
+        DrbdVolume side = side(group, volume.name());
+        synchronized (side) {
+            side.hold.want(hold);
+        }
+    }
+
+    @Override
+    public void releaseWrites(String group, Volume volume, String link, boolean discardable, Call call)
+            throws HostException {
+        DrbdVolume side = side(group, volume.name());
+        synchronized (side) {
+            side.hold.release(link, discardable, call);
         }
     }
 
@@ -543,11 +582,36 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     public void disconnect(String group, Volume volume, Call call) throws HostException {
         DrbdVolume side = side(group, volume.name());
         synchronized (side) {
-            if (side.status(volume, call).filter(DrbdStatus::isPrimary).isPresent()) {
-                side.adminReplica(volume, call, "disconnect");
-                side.file.save(side.file.need().linked("", "", Optional.empty()));
-                examine(side, call);
+            Optional<DrbdStatus> now = side.status(volume, call).filter(DrbdStatus::isPrimary);
+            if (now.isEmpty()) {
+                return;
             }
+            if (!now.get().isConsistent()) {
+                throw new HostException(
+                        "volume " + volume.name() + " is served from its replica, because the local disk has failed");
+            }
+            if (side.hold.isArmed()) {
+                side.hangUp(volume, now.get(), call);
+            } else {
+                side.adminReplica(volume, call, "disconnect");
+            }
+        }
+        while (!endLink(side, volume, call)) {
+            call.check("waiting for the vote on the replica of volume " + volume.name());
+            RunFiles.pause(Duration.ofMillis(100));
+        }
+    }
+
+    /** Returns false while the writes are held. */
+    private static boolean endLink(DrbdVolume side, Volume volume, Call call) throws HostException {
+        synchronized (side) {
+            if (side.hold.isArmed()
+                    && side.status(volume, call).filter(DrbdStatus::frozen).isPresent()) {
+                return false;
+            }
+            side.file.save(side.file.need().linked("", "", Optional.empty()));
+            new DrbdObserver(side).examine(call);
+            return true;
         }
     }
 
@@ -562,7 +626,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
 
     @Override
     public List<Long> sums(String group, Volume volume, long first, int count, Call call) throws HostException {
-        return below(side(group, volume.name()), volume, call).sums(first, count, call);
+        return side(group, volume.name()).below(volume, call).sums(first, count, call);
     }
 
     @Override

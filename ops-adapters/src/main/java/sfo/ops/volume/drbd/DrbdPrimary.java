@@ -15,6 +15,7 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.PrimaryVolume;
 
@@ -72,27 +73,34 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
         synchronized (side) {
             MirrorRecord record = side.file.need();
             Claims.refuseStale(record, resource.claim());
-            DrbdStatus now = side.up(resource.volume(), call);
-            if (now.disk().equals("Inconsistent") && !now.isPrimary()) {
-                throw new HostException(
-                        "volume " + resource.volume().name()
-                                + " is inconsistent: a resync did not finish, so this replica cannot be promoted. Bring the primary back online first");
+            Volume volume = resource.volume();
+            boolean managed = side.backing(volume).isPresent();
+            DrbdStatus now = side.up(volume, call);
+            if (managed
+                    && resource.lossAccepted()
+                    && now.isInconsistent()
+                    && side.older(volume).exists(call)) {
+                side.older(volume).restore(call);
+                record = side.file.need();
+                now = side.up(volume, call);
             }
+            // A side without a usable disk is served from its replica.
+            boolean connected = now.peerHasEveryWrite()
+                    && now.peerRole().equals("Secondary")
+                    && (now.isEqual() || side.detached.isSet());
             if (!now.isPrimary()) {
-                side.disk.requireSame(resource.volume(), call);
-                if (!now.quorum()) {
-                    Reason reason = DrbdFindings.noQuorum(DrbdVolume.resource(resource.volume()));
-                    throw new HostException(reason.text() + ". " + reason.mend());
+                requirePromotable(side, volume, now, connected, call);
+                if (managed) {
+                    side.hold.beforePromotion(volume, now, connected, call);
                 }
+                side.discardable.clear();
             }
-            side.file.save(promoted(record, resource, now));
+            side.file.save(promoted(record, resource, connected));
             if (now.isPrimary()) {
                 return;
             }
-            boolean handedOver = now.isEqual() && now.peerRole().equals("Secondary");
-            if (!handedOver && !now.connection().equals("StandAlone")) {
-                // by force: a former primary that is asked would have this side outdated, and a dead one is waited for
-                side.adminReplica(resource.volume(), call, "disconnect", "--force");
+            if (!connected) {
+                side.hangUp(volume, now, call);
             }
             if (now.disk().equals("Outdated")) {
                 side.admin(resource.volume(), call, "primary", "--force"); // an operator accepted what it lacks
@@ -108,14 +116,38 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
         }
     }
 
-    private static MirrorRecord promoted(MirrorRecord record, PrimaryVolume resource, DrbdStatus now) {
+    private static void requirePromotable(DrbdVolume side, Volume volume, DrbdStatus now, boolean connected, Call call)
+            throws HostException {
+        if (now.isInconsistent() && !connected) {
+            throw new HostException(
+                    "volume " + volume.name()
+                            + " is inconsistent: a resync did not finish, so this replica cannot be promoted. Bring the primary back online first");
+        }
+        if (side.detached.isSet() && !connected) {
+            throw new HostException(missedWrites(side));
+        }
+        if (now.isConsistent()) {
+            side.disk.requireSame(volume, call);
+        }
+        if (!now.quorum()) {
+            Reason reason = DrbdFindings.noQuorum(DrbdVolume.resource(volume));
+            throw new HostException(reason.text() + ". " + reason.mend());
+        }
+    }
+
+    static String missedWrites(DrbdVolume side) {
+        return "the disk of volume " + side.file.volume
+                + " failed while the volume was served, and lacks the later writes;"
+                + " if the replica is lost for good, to serve the older data, remove " + side.detached.file();
+    }
+
+    private static MirrorRecord promoted(MirrorRecord record, PrimaryVolume resource, boolean equal) {
         MirrorRecord next = record.of(resource.volume()).under(resource.claim());
         if (record.role() == Role.PRIMARY) {
             return next;
         }
         Sync was = record.sync() == Sync.REPLICATING ? Sync.LOST : record.sync();
         Instant since = RecordStamps.now();
-        boolean equal = now.isEqual() && now.peerRole().equals("Secondary");
         return next.after(Optional.of(
                         new MirrorRecord.Prior(Role.IDLE, record.claim(), was, record.since(), record.boot())))
                 .linked(equal ? RecordStamps.newSession() : "", "", Optional.empty())
@@ -140,10 +172,13 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
             }
             Optional<DrbdStatus> now = side.status(resource.volume(), call);
             if (now.filter(DrbdStatus::isPrimary).isPresent()) {
+                if (now.get().frozen() && resource.volume().managedDrbd().isPresent()) {
+                    side.hold.thawUnused(resource.volume(), now.get(), call);
+                }
                 side.admin(resource.volume(), call, "secondary"); // says who holds it open
             }
             if (!stays) {
-                boolean equal = now.filter(DrbdStatus::isEqual).isPresent();
+                boolean equal = now.filter(DrbdStatus::peerHasEveryWrite).isPresent();
                 boolean served = before.get("served").equals("yes");
                 side.file.save(demoted(side, record.get(), equal, served, call));
             }
@@ -162,7 +197,7 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
             return next.again(prior.get());
         }
         // one that was mirrored until its power went has nothing that the other side lacks
-        return side.state(record, call).sync() == Sync.LOST
+        return side.state(record, side.status(record.volume(), call), call).sync() == Sync.LOST
                 ? next.was(Role.IDLE, Sync.LOST, side.file.lastAlive(record), record.boot())
                 : next.as(Role.IDLE, Sync.SOLO, record.since());
     }

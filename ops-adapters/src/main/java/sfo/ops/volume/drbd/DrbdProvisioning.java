@@ -7,11 +7,14 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.DrbdProvider;
+import sfo.ops.volume.fs.FileSystemExtent;
+import sfo.ops.volume.state.MarkerFile;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.ManagedDrbd;
@@ -21,8 +24,10 @@ import sfo.protocol.model.Volume;
 final class DrbdProvisioning implements DrbdProvider {
     private final DrbdFiles files;
     private final Exec exec;
+    private final BiFunction<String, String, DrbdVolume> sides;
 
-    DrbdProvisioning(DrbdFiles files, Exec exec) {
+    DrbdProvisioning(DrbdFiles files, Exec exec, BiFunction<String, String, DrbdVolume> sides) {
+        this.sides = sides;
         this.files = files;
         this.exec = exec;
     }
@@ -36,10 +41,11 @@ final class DrbdProvisioning implements DrbdProvider {
         usage.minors().addAll(DrbdUsage.activeMinors());
         usage.ports().addAll(DrbdUsage.listeningPorts());
         return new ManagedDrbd.Survey(
-                files.addresses().getOrDefault(files.self(), ""),
+                files.addresses().get().getOrDefault(files.self(), ""),
                 size(Path.of(device)),
                 List.copyOf(usage.minors()),
-                List.copyOf(usage.ports()));
+                List.copyOf(usage.ports()),
+                FileSystemExtent.of(Path.of(device)).orElse(0));
     }
 
     @Override
@@ -57,7 +63,7 @@ final class DrbdProvisioning implements DrbdProvider {
         files.storeSecret(group, volume, secret);
     }
 
-    private static long size(Path device) throws HostException {
+    static long size(Path device) throws HostException {
         try {
             if (!Files.exists(device) || ((int) Files.getAttribute(device, "unix:mode") & 0xF000) != 0x6000) {
                 throw new HostException(
@@ -98,7 +104,7 @@ final class DrbdProvisioning implements DrbdProvider {
         }
         Optional<DrbdStatus> now = side.status(volume, call);
         if (now.isPresent()) {
-            return !now.get().disk().equals("Diskless");
+            return !now.get().isDetached();
         }
         return backing(volume).signatures(exec, call).contains("drbd")
                 && side.disk.isSame(backing(volume).path(), volume, call);
@@ -121,13 +127,64 @@ final class DrbdProvisioning implements DrbdProvider {
         if (isIntact(side, volume, call)) {
             return;
         }
+        Optional<DrbdStatus> now = checkNames(side, volume, call);
+        for (RecordFile other : RecordFile.all(files.data().resolveSibling("mirror"))) {
+            String used = other.need().volume().backing().getOrDefault(files.self(), "");
+            if (!used.isEmpty() && isSame(Path.of(used), backing.path())) {
+                throw new HostException(
+                        backing.path() + " is the backing storage of volume " + other.group + "/" + other.volume);
+            }
+        }
+        Optional<Volume> former = recorded(side.file);
+        boolean sameDisk = former.isPresent() && isSame(backing(former.get()).path(), backing.path());
+        if (!sameDisk
+                || (now.isEmpty() && side.layer(former.orElseThrow()).device().isEmpty())) {
+            backing.needUnused();
+        }
+        String found = wipe ? "" : backing.signatures(exec, call);
+        // An interrupted creation leaves only its own metadata.
+        boolean unfinished =
+                sameDisk && found.equals("drbd") && side.file.need().claim().isNone();
+        if (!found.isEmpty() && !unfinished) {
+            throw new HostException(backing.path() + " is not empty (" + found + "); to erase it, add --wipe");
+        }
+    }
+
+    @Override
+    public void checkConvertible(String group, Volume volume, Call call) throws HostException {
+        requireCapacity(volume);
+        Path device = backing(volume).path();
+        String sector =
+                exec.need(call, "blockdev", "--getss", device.toString()).strip();
+        if (!sector.equals("512")) {
+            throw new HostException(device + " has sectors of " + sector
+                    + " bytes; expected 512, for which the built-in mirror's file system was made");
+        }
+        DrbdVolume side = sides.apply(group, volume.name());
+        synchronized (side) {
+            if (side.file.record().isPresent()) {
+                throw new HostException("this appliance still has an earlier DRBD volume named " + volume.name());
+            }
+            checkNames(side, volume, call);
+        }
+    }
+
+    /** Throws if the resource's name, minor, port or disk belongs to another one. Returns its status. */
+    Optional<DrbdStatus> checkNames(DrbdVolume side, Volume volume, Call call) throws HostException {
         files.requireNotForeign(volume);
         boolean ours = files.owns(volume);
         Optional<DrbdStatus> now = side.status(volume, call);
         String resource = DrbdVolume.resource(volume);
+        if (now.filter(DrbdStatus::isPrimary).isPresent() && isRecorded(side, volume)) {
+            if (!now.get().isDetached() || !now.get().peerHasEveryWrite()) {
+                throw new HostException("volume " + volume.name() + " is served here, so its disk can be replaced only"
+                        + " after it has failed, and while the replica is connected");
+            }
+        } else if (now.isPresent() && (!ours || now.get().isPrimary())) {
+            throw new HostException("DRBD resource " + resource + " already exists; choose another volume name");
+        }
         DrbdUsage others = DrbdUsage.read(exec, ours ? resource : "", call);
-        if (others.resources().contains(resource)
-                || (now.isPresent() && (!ours || now.get().isPrimary()))) {
+        if (others.resources().contains(resource)) {
             throw new HostException("DRBD resource " + resource + " already exists; choose another volume name");
         }
         if (now.isEmpty()) {
@@ -138,28 +195,22 @@ final class DrbdProvisioning implements DrbdProvider {
         if (others.minors().contains(minor) || others.ports().contains(volume.port())) {
             throw new HostException("DRBD minor " + minor + " or TCP port " + volume.port() + " is already in use");
         }
+        Path device = backing(volume).path();
         for (String disk : others.disks()) {
-            if (isSame(Path.of(disk), backing.path())) {
+            if (isSame(Path.of(disk), device)) {
                 throw new HostException(
-                        backing.path() + " is configured as the disk of another DRBD resource; see: drbdadm dump");
+                        device + " is configured as the disk of another DRBD resource; see: drbdadm dump");
             }
         }
-        for (RecordFile other : RecordFile.all(files.data().resolveSibling("mirror"))) {
-            String used = other.need().volume().backing().getOrDefault(files.self(), "");
-            if (!used.isEmpty() && isSame(Path.of(used), backing.path())) {
-                throw new HostException(
-                        backing.path() + " is the backing storage of volume " + other.group + "/" + other.volume);
-            }
-        }
-        boolean attachedHere =
-                now.isPresent() && isSame(Path.of(side.admin(volume, call, "sh-ll-dev")), backing.path());
-        if (!attachedHere) {
-            backing.needUnused();
-        }
-        String found = wipe ? "" : backing.signatures(exec, call);
-        if (!found.isEmpty()) {
-            throw new HostException(backing.path() + " is not empty (" + found + "); to erase it, add --wipe");
-        }
+        return now;
+    }
+
+    private static boolean isRecorded(DrbdVolume side, Volume volume) throws HostException {
+        return recorded(side.file).filter(known -> id(known).equals(id(volume))).isPresent();
+    }
+
+    private static boolean isServed(DrbdVolume side) {
+        return side.reported.filter(DrbdStatus::isPrimary).isPresent();
     }
 
     private static boolean isSame(Path first, Path second) throws HostException {
@@ -173,7 +224,11 @@ final class DrbdProvisioning implements DrbdProvider {
     void wipe(DrbdVolume side, Volume volume, Call call) throws HostException {
         if (!isIntact(side, volume, call)) {
             check(side, volume, true, call);
-            removeFormer(side, volume, call);
+            if (isServed(side)) {
+                removeLayer(side, call);
+            } else {
+                removeFormer(side, volume, call);
+            }
             backing(volume).wipeSignatures(exec, call);
         }
     }
@@ -188,16 +243,25 @@ final class DrbdProvisioning implements DrbdProvider {
             return;
         }
         check(side, volume, false, call);
+        if (isServed(side)) {
+            removeLayer(side, call);
+            side.file.save(side.file.need().of(volume));
+            side.addLayer(volume, call);
+            side.admin(volume, call, "create-md", "--force");
+            side.admin(volume, call, "attach");
+            return;
+        }
         removeFormer(side, volume, call);
         // The record comes first, so that the clean-up after a failure knows what to remove.
         side.file.save(MirrorRecord.fresh(side.file.group, volume));
-        files.publish(side.file.group, volume);
-        exec.run(call, "modprobe", "drbd"); // drbdadm chooses the metadata format by the loaded module
-        side.admin(volume, call, "create-md", "--force");
-        if (source) {
-            side.up(volume, call);
-            side.admin(volume, call, "primary", "--force");
-            side.admin(volume, call, "secondary");
+        side.writeMetadata(volume, source, call);
+    }
+
+    private static void removeLayer(DrbdVolume side, Call call) throws HostException {
+        Optional<Volume> former = recorded(side.file);
+        if (former.isPresent()) {
+            side.older(former.get()).forget(call);
+            side.layer(former.get()).remove(call);
         }
     }
 
@@ -209,7 +273,11 @@ final class DrbdProvisioning implements DrbdProvider {
         if (former.isPresent() && !id(former.get()).equals(id(volume))) {
             files.forgetSecret(side.file.group, former.get());
         }
+        for (MarkerFile marker : List.of(side.detached, side.discardable, side.uninitialized)) {
+            marker.clear();
+        }
         side.file.forget();
+        side.keeping.clear();
         side.disk.forget();
     }
 
@@ -217,16 +285,19 @@ final class DrbdProvisioning implements DrbdProvider {
         if (files.owns(volume) && side.status(volume, call).isPresent()) {
             exec.need(call, "drbdsetup", "down", DrbdVolume.resource(volume));
         }
+        removeLayer(side, call);
     }
 
     /** Removes the resource, its files and its metadata. The file system stays on the device. */
     void destroy(DrbdVolume side, Volume volume, Call call) throws HostException {
-        if (recorded(side.file).filter(known -> id(known).equals(id(volume))).isPresent()) {
-            // Only an attached disk is known to be this resource's.
-            boolean attached = files.owns(volume)
-                    && side.status(volume, call)
-                            .filter(now -> !now.disk().equals("Diskless"))
-                            .isPresent();
+        if (isRecorded(side, volume)) {
+            // Only an attached disk, or one whose identity was recorded before its metadata, is known to be this
+            // resource's.
+            boolean attached = (files.owns(volume)
+                            && side.status(volume, call)
+                                    .filter(now -> !now.isDetached())
+                                    .isPresent())
+                    || (side.keeping.isSet() && side.disk.isSame(backing(volume).path(), volume, call));
             stop(side, volume, call);
             if (attached) {
                 exec.need(

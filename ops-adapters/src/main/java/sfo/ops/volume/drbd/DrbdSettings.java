@@ -61,6 +61,11 @@ record DrbdSettings(boolean version9, List<DrbdPeer> peers) {
         return new DrbdSettings(!connections.isEmpty(), peers);
     }
 
+    /** Whether a primary freezes its I/O when it loses its replica. */
+    boolean fences() {
+        return peers.stream().allMatch(peer -> peer.value("fencing").equals("resource-and-stonith"));
+    }
+
     List<DrbdPeer> replicas(Volume volume) {
         return DrbdPeer.replicas(peers, volume.backing().keySet());
     }

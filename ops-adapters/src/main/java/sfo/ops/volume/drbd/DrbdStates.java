@@ -65,10 +65,21 @@ final class DrbdStates {
                             + " was promoted outside the agent; to demote it, run: drbdadm secondary " + resource);
         }
         if (!now.disk().equals("UpToDate")) {
-            return record.state(Role.PRIMARY, Sync.FAILED, 0, disk(now, resource));
+            return record.state(
+                    Role.PRIMARY, now.peerHasEveryWrite() ? Sync.REPLICATING : Sync.FAILED, 0, disk(record, now));
+        }
+        if (now.frozen() && record.volume().managedDrbd().isPresent()) {
+            return record.state(Role.PRIMARY, Sync.BLOCKED, 0, "writes wait for the replica vote");
+        }
+        if (now.isPeerDetached()) {
+            return record.state(Role.PRIMARY, Sync.SOLO, now.outOfSync(), "the replica's disk has failed");
         }
         if (now.isEqual()) {
-            return record.state(Role.PRIMARY, Sync.REPLICATING, 0, "mirrored by DRBD resource " + resource);
+            return record.state(
+                    Role.PRIMARY,
+                    Sync.REPLICATING,
+                    now.isVerifying() ? 0 : now.outOfSync(),
+                    "mirrored by DRBD resource " + resource);
         }
         if (now.isConnected()) {
             return record.state(Role.PRIMARY, Sync.SYNCING, now.outOfSync(), "DRBD: " + now.replication())
@@ -98,15 +109,16 @@ final class DrbdStates {
                         Role.SECONDARY, Sync.OUTDATED, 0, "DRBD: Outdated, the primary continued without this replica");
             }
             default -> {
-                return record.state(record.role(), Sync.FAILED, 0, disk(now, resource));
+                return record.state(record.role(), Sync.FAILED, 0, disk(record, now));
             }
         }
-        if (now.isEqual()) {
-            return now.peerRole().equals("Primary")
-                    ? record.state(Role.SECONDARY, Sync.REPLICATING, 0, "")
-                    : record.state(record.role(), Sync.CLEAN, 0, "");
+        if (now.hasEveryWrite()) {
+            return record.state(Role.SECONDARY, Sync.REPLICATING, 0, "");
         }
-        if (record.role() == Role.SECONDARY && now.connection().equals("StandAlone")) {
+        if (now.isEqual()) {
+            return record.state(record.role(), Sync.CLEAN, 0, "");
+        }
+        if (record.role() == Role.SECONDARY && now.isStandAlone() && !DrbdLink.hasSpares(record.volume())) {
             return record.state(Role.SECONDARY, Sync.FAILED, 0, dropped(resource));
         }
         return record.state(record.role(), lost(record), 0, "DRBD: " + now.connection());
@@ -116,9 +128,12 @@ final class DrbdStates {
         return record.sync() == Sync.REPLICATING ? Sync.LOST : record.sync();
     }
 
-    private static String disk(DrbdStatus now, String resource) {
-        return "the disk of DRBD resource " + resource + " is " + now.disk()
-                + "; repair the disk, then run: drbdadm attach " + resource;
+    private static String disk(MirrorRecord record, DrbdStatus now) {
+        String resource = DrbdVolume.resource(record.volume());
+        String state = "the disk of DRBD resource " + resource + " is " + now.disk();
+        return record.volume().managedDrbd().isPresent() || !now.isDetached()
+                ? state
+                : state + "; repair the disk, then run: drbdadm attach " + resource;
     }
 
     /** DRBD goes by itself to StandAlone for no other reason than these. */

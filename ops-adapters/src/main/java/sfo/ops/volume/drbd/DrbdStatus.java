@@ -20,6 +20,7 @@ import sfo.protocol.model.ResyncProgress;
  * @param outOfSync the number of bytes known to be out of sync
  * @param bytes the size of the device
  * @param quorum false only if DRBD 9 reports that quorum is lost
+ * @param frozen whether I/O is suspended because the replica was lost
  */
 public record DrbdStatus(
         String role,
@@ -30,7 +31,8 @@ public record DrbdStatus(
         String replication,
         long outOfSync,
         long bytes,
-        boolean quorum) {
+        boolean quorum,
+        boolean frozen) {
     private static final Pattern NODE = Pattern.compile(" peer-node-id:(\\d+)");
 
     /** Empty if the resource is not up. */
@@ -74,7 +76,8 @@ public record DrbdStatus(
                 said.getOrDefault("peer-device replication", "Off"),
                 1024 * Long.parseLong(said.getOrDefault("peer-device out-of-sync", "0")),
                 1024 * Long.parseLong(said.getOrDefault("device size", "0")),
-                !"no".equals(said.get("device quorum"))));
+                !"no".equals(said.get("device quorum")),
+                said.getOrDefault("resource suspended", "").contains("fencing")));
     }
 
     public boolean isPrimary() {
@@ -100,11 +103,42 @@ public record DrbdStatus(
                 : Optional.empty();
     }
 
+    /** Whether the local disk has failed, or is missing. */
+    boolean isDetached() {
+        return Set.of("Diskless", "Failed", "Detaching").contains(disk);
+    }
+
+    boolean isPeerDetached() {
+        return Set.of("Diskless", "Failed").contains(peerDisk);
+    }
+
+    boolean isConsistent() {
+        return Set.of("UpToDate", "Consistent", "Outdated").contains(disk);
+    }
+
+    boolean isVerifying() {
+        return replication.startsWith("Verify");
+    }
+
     /** Both sides have every write. */
     public boolean isEqual() {
         return isConnected()
-                && replication.equals("Established")
+                && (replication.equals("Established") || isVerifying())
                 && disk.equals("UpToDate")
                 && peerDisk.equals("UpToDate");
+    }
+
+    /** Whether the peer has every write of this side, whatever the state of the local disk. */
+    boolean peerHasEveryWrite() {
+        return isEqual() || (isConnected() && peerDisk.equals("UpToDate") && !isConsistent());
+    }
+
+    /** Whether this is a replica that has every write of its primary, whatever the state of the primary's disk. */
+    boolean hasEveryWrite() {
+        return peerRole.equals("Primary")
+                && (isEqual()
+                        || (isConnected()
+                                && disk.equals("UpToDate")
+                                && (isPeerDetached() || peerDisk.equals("Inconsistent"))));
     }
 }

@@ -1,5 +1,7 @@
 package sfo.ops.volume.drbd;
 
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -7,11 +9,15 @@ import org.jspecify.annotations.Nullable;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.Backing;
+import sfo.ops.volume.DiskIdFile;
 import sfo.ops.volume.SplitBrainCopy;
+import sfo.ops.volume.state.MarkerFile;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
@@ -21,31 +27,86 @@ import sfo.protocol.model.Volume;
  * monitor held.
  */
 final class DrbdVolume {
+    /** A disk that has failed is tried again this often. */
+    private static final Duration REATTACH = Duration.ofMinutes(1);
+
     private final Exec exec;
     private final Optional<DrbdFiles> files;
     final RecordFile file;
     final DrbdDisk disk;
+    final DrbdHold hold = new DrbdHold(this);
+    final DrbdLink link = new DrbdLink(this);
+    final MarkerFile detached;
+    final MarkerFile discardable;
+    final MarkerFile keeping;
+    final MarkerFile uninitialized;
     /** The copy that is being made of what it has alone. */
     @Nullable
     SplitBrainCopy kept;
 
     /** The record when the kernel was last asked. */
     Optional<MirrorRecord> looked = Optional.empty();
+    /** What the kernel said last. It may be read without the monitor. */
+    volatile Optional<DrbdStatus> reported = Optional.empty();
+
+    /** Whether this agent is waiting for an online verify. */
+    boolean verifying;
+    /** Whether the link was lost meanwhile. */
+    boolean interrupted;
+    /** Whether the connection may still have the algorithm of a verification. */
+    boolean mayHaveVerified = true;
 
     /** Whether this agent's last connection attempt carries {@code --discard-my-data}. */
     private boolean discarding;
 
-    DrbdVolume(Exec exec, RecordFile file, DrbdDisk disk, Optional<DrbdFiles> files) {
+    private long attachedAt = System.nanoTime();
+
+    DrbdVolume(Exec exec, RecordFile file, DiskIdFile identity, Optional<DrbdFiles> files) {
         this.files = files;
         this.exec = exec;
         this.file = file;
-        this.disk = disk;
+        this.disk = new DrbdDisk(exec, identity, file.group, this::backing);
+        detached = new MarkerFile(file.sibling("detached"), "The replica has writes that this disk lacks.");
+        discardable =
+                new MarkerFile(file.sibling("discardable"), "No client knows of the writes that only this disk has.");
+        keeping = new MarkerFile(file.sibling("keep"), "The creation of this volume from existing data is unfinished.");
+        uninitialized = new MarkerFile(file.sibling("uninitialized"), "DRBD's metadata has yet to be written.");
+    }
+
+    DrbdFiles files() throws HostException {
+        return files.orElseThrow(() -> new HostException("this appliance cannot create DRBD resources"));
+    }
+
+    /** Holds the record, and copies of the volume. */
+    Path folder() {
+        return file.sibling("json").resolveSibling("");
+    }
+
+    /** This appliance's disk, if the volume is managed. */
+    Optional<Path> backing(Volume volume) {
+        return files.flatMap(
+                        known -> volume.managedDrbd().map(it -> it.devices().get(known.self())))
+                .map(Path::of);
+    }
+
+    DrbdLayer layer(Volume volume) throws HostException {
+        Path device = backing(volume)
+                .orElseThrow(
+                        () -> new HostException("volume " + volume.name() + " has no managed disk on this appliance"));
+        return new DrbdLayer(exec, "sfo-" + volume.managedDrbd().orElseThrow().id(), device);
+    }
+
+    DrbdOlderCopy older(Volume volume) throws HostException {
+        return new DrbdOlderCopy(this, volume, layer(volume));
     }
 
     /** Brings the files of a managed resource up to date. */
     void publish(Volume volume) throws HostException {
-        if (files.isPresent()) {
-            files.get().publish(file.group, volume);
+        if (backing(volume).isPresent()) {
+            files().publish(
+                            file.group,
+                            volume,
+                            new DrbdFiles.Local(link.peer(), layer(volume).device(), hold.isArmed()));
         }
     }
 
@@ -78,6 +139,10 @@ final class DrbdVolume {
         return DrbdSettings.configured(admin(volume, call, "--dry-run", "up"));
     }
 
+    DrbdSettings running(Volume volume, Call call) throws HostException {
+        return DrbdSettings.running(exec.need(call, "drbdsetup", "show", resource(volume)));
+    }
+
     /** Checks both the configuration and the kernel, which differ until {@code drbdadm adjust} is run. */
     List<Reason> findings(Volume volume, Call call) {
         List<Reason> reasons = new ArrayList<>();
@@ -85,13 +150,17 @@ final class DrbdVolume {
             reasons.addAll(DrbdFindings.of(file.group, volume, configured(volume, call)));
             Optional<DrbdStatus> now = status(volume, call);
             if (now.isPresent()) {
-                String shown = exec.need(call, "drbdsetup", "show", resource(volume));
-                reasons.addAll(DrbdFindings.of(file.group, volume, DrbdSettings.running(shown)));
+                DrbdSettings running = running(volume, call);
+                reasons.addAll(DrbdFindings.of(file.group, volume, running));
+                if (running.fences() != hold.isArmed() && !now.get().isDetached()) {
+                    hold.reread();
+                    looked = Optional.empty();
+                }
                 if (!now.get().quorum()) {
                     reasons.add(DrbdFindings.noQuorum(resource(volume)));
                 }
             }
-            if (now.filter(status -> status.isPrimary() || status.isInconsistent())
+            if (now.filter(status -> status.isPrimary() || status.isInconsistent() || status.isDetached())
                     .isEmpty()) {
                 disk.requireSame(volume, call);
             }
@@ -105,7 +174,13 @@ final class DrbdVolume {
     Optional<DrbdStatus> status(Volume volume, Call call) throws HostException {
         Exec.Output said = exec.run(call, "drbdsetup", "events2", "--now", "--statistics", resource(volume));
         // without the kernel's module nothing is up
-        return said.ok() ? DrbdStatus.parse(said.out(), volume.backing().keySet()) : Optional.empty();
+        Optional<DrbdStatus> now =
+                said.ok() ? DrbdStatus.parse(said.out(), volume.backing().keySet()) : Optional.empty();
+        if (now.filter(DrbdStatus::isDetached).isEmpty()) {
+            attachedAt = System.nanoTime();
+        }
+        reported = now;
+        return now;
     }
 
     /** Whether DRBD remembers writes that the other side never got: the second of its identifiers is not zero. */
@@ -116,35 +191,131 @@ final class DrbdVolume {
                 .anyMatch(identifiers -> identifiers.length > 1 && !identifiers[1].matches("0*"));
     }
 
-    MirrorState state(MirrorRecord of, Call call) throws HostException {
-        Optional<DrbdStatus> now = status(of.volume(), call);
+    MirrorState state(MirrorRecord of, Optional<DrbdStatus> now, Call call) throws HostException {
         boolean ended =
                 of.role() == Role.PRIMARY && now.filter(DrbdStatus::isPrimary).isEmpty();
-        return DrbdStates.of(of, now, ended && wroteAlone(of.volume(), call));
+        return DrbdStates.of(
+                of, now, ended && !discardable.isSet() && !detached.isSet() && wroteAlone(of.volume(), call));
+    }
+
+    /** The disk below the resource, which can be read whatever its role. */
+    Backing below(Volume volume, Call call) throws HostException {
+        if (backing(volume).isPresent()) {
+            return new Backing(backing(volume).get(), volume);
+        }
+        // The file system has all of the resource, whatever size the volume was given.
+        long bytes = status(volume, call)
+                .map(DrbdStatus::bytes)
+                .filter(size -> size > 0)
+                .orElseThrow(() -> new HostException(
+                        "DRBD resource " + resource(volume) + " reports no size; run: drbdadm up " + resource(volume)));
+        return new Backing(disk.device(volume, call), volume.withBytes(bytes));
+    }
+
+    /** Records a managed volume whose disk already holds its file system. {@link #up} then writes DRBD's metadata. */
+    void initialize(MirrorRecord record, Call call) throws HostException {
+        disk.forget();
+        disk.learn(record.volume(), call);
+        uninitialized.set();
+        file.save(record);
+    }
+
+    /** @param consistent whether the disk holds the volume; otherwise the first connection overwrites it */
+    void writeMetadata(Volume volume, boolean consistent, Call call) throws HostException {
+        exec.run(call, "modprobe", "drbd"); // drbdadm chooses the metadata format by the loaded module
+        if (status(volume, call).isPresent()) {
+            exec.need(call, "drbdsetup", "down", resource(volume));
+        }
+        hold.onDown();
+        publish(volume);
+        admin(volume, call, "create-md", "--force");
+        detached.clear();
+        discardable.clear();
+        if (consistent) {
+            start(volume, call);
+            admin(volume, call, "primary", "--force");
+            admin(volume, call, "secondary");
+        }
     }
 
     /** Up, and connected to nobody that was not there before. */
     DrbdStatus up(Volume volume, Call call) throws HostException {
+        if (backing(volume).isPresent() && uninitialized.isSet()) {
+            disk.requireSame(volume, call);
+            writeMetadata(
+                    volume,
+                    !List.of(Sync.NEW, Sync.INCONSISTENT).contains(file.need().sync()),
+                    call);
+            uninitialized.clear();
+        }
         Optional<DrbdStatus> now = status(volume, call);
         if (now.isEmpty()) {
-            publish(volume);
-            disk.requireSame(volume, call);
-            exec.run(call, "modprobe", "drbd"); // what fails is said by the next one
-            // The steps of drbdadm up, without connect.
-            List<String> parts = configured(volume, call).version9()
-                    ? List.of("new-resource", "new-minor", "new-peer", "new-path", "peer-device-options", "attach")
-                    : List.of("new-resource", "new-minor", "attach");
-            for (String part : parts) {
-                admin(volume, call, part);
+            if (backing(volume).isPresent() && older(volume).isRestoring()) {
+                older(volume).restore(call);
             }
+            start(volume, call);
             now = status(volume, call);
         }
         return now.orElseThrow(() -> new HostException(
                 "DRBD resource " + resource(volume) + " failed to come up; run: drbdadm up " + resource(volume)));
     }
 
+    /** The steps of {@code drbdadm up}, without the connection. */
+    private void start(Volume volume, Call call) throws HostException {
+        hold.onDown();
+        link.onHungUp();
+        disk.requireSame(volume, call);
+        addLayer(volume, call);
+        exec.run(call, "modprobe", "drbd"); // what fails is said by the next one
+        List<String> parts = configured(volume, call).version9()
+                ? List.of("new-resource", "new-minor", "new-peer", "new-path", "peer-device-options", "attach")
+                : List.of("new-resource", "new-minor", "attach");
+        for (String part : parts) {
+            admin(volume, call, part);
+        }
+    }
+
+    void addLayer(Volume volume, Call call) throws HostException {
+        if (backing(volume).isPresent()) {
+            layer(volume).create(call);
+            publish(volume);
+        }
+    }
+
+    /** Attaches a managed disk that has failed, if it can be read again. DRBD then copies what it has missed. */
+    DrbdStatus reattach(Volume volume, Call call) throws HostException {
+        if (System.nanoTime() - attachedAt < REATTACH.toNanos()) {
+            throw new HostException("the disk of volume " + volume.name() + " has failed");
+        }
+        attachedAt = System.nanoTime();
+        disk.requireSame(volume, call);
+        exec.need(call, "drbdsetup", "down", resource(volume));
+        layer(volume).remove(call); // The path may lead to another device now.
+        return up(volume, call);
+    }
+
+    void hangUp(Volume volume, DrbdStatus now, Call call) throws HostException {
+        link.onHungUp();
+        if (!now.isStandAlone()) {
+            // Without force, a former primary would have this side outdated, and a dead one is waited for.
+            adminReplica(volume, call, "disconnect", "--force");
+        }
+    }
+
+    /** Only the blocks that either side has written since they parted are copied. */
+    void discardOwnWrites(Volume volume, DrbdStatus now, Call call) throws HostException {
+        hangUp(volume, now, call);
+        publish(volume);
+        adminReplica(volume, call, "connect", "--discard-my-data");
+        discarding = true;
+    }
+
     /** What is here is to be overwritten as a whole. A resource that is up, and has no peer, refuses to hear that. */
     void giveUp(Volume volume, Call call) throws HostException {
+        if (volume.managedDrbd().isPresent()) {
+            writeMetadata(volume, false, call); // DRBD accepts any primary for new metadata.
+            return;
+        }
         admin(volume, call, "down");
         admin(volume, call, "invalidate");
         up(volume, call);
@@ -161,7 +332,7 @@ final class DrbdVolume {
 
     /** Whether {@link #giveUp} is waiting for the primary. Repeating it would abort the handshake. */
     boolean isDiscarding(DrbdStatus now) {
-        return discarding && now.isInconsistent() && !now.isStandAlone();
+        return discarding && (now.isInconsistent() || discardable.isSet()) && !now.isStandAlone();
     }
 
     void connect(Volume volume, Call call) throws HostException {

@@ -1,6 +1,5 @@
 package sfo.ops.volume.qemu;
 
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,8 +15,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
-import sfo.ops.volume.SplitBrainCopy;
-import sfo.ops.volume.fs.CreatedDirectories;
+import sfo.ops.volume.ScratchSpace;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.MirrorState.Sync;
 
@@ -49,11 +47,8 @@ record OlderCopy(Exec exec, QemuVolume side, Backing backing, Path folder) {
         return Files.exists(saving()) && side.coreDaemon.running() && side.core.isOver(FILTER, call);
     }
 
-    /** What status says of an inconsistent replica. */
     String describe(boolean exists) {
-        return exists
-                ? "its state from before the resync is kept"
-                : "no older state is kept" + (isShortOfSpace(2) ? ": there is too little space in " + folder : "");
+        return space().describeOlderCopy(exists);
     }
 
     /**
@@ -66,7 +61,7 @@ record OlderCopy(Exec exec, QemuVolume side, Backing backing, Path folder) {
             return;
         }
         drop(call);
-        if (consistent && !isShortOfSpace(2)) {
+        if (consistent && space().isAmple()) {
             try {
                 save(call);
             } catch (HostException | IOException e) {
@@ -102,15 +97,14 @@ record OlderCopy(Exec exec, QemuVolume side, Backing backing, Path folder) {
 
     /** Gives the copy up before it takes the space that the journal and the replicas need. */
     void dropIfShortOfSpace(Call call) throws HostException {
-        if (Files.exists(saving()) && isShortOfSpace(1)) {
+        if (Files.exists(saving()) && space().isExhausted()) {
             LOG.warn("Giving up the older state of {}/{}: {} is nearly full", side.group, side.name, folder);
             drop(call);
         }
     }
 
-    private boolean isShortOfSpace(int margins) {
-        File store = CreatedDirectories.nearest(folder).toFile();
-        return store.getUsableSpace() < margins * Math.max(SplitBrainCopy.ROOM_LEFT, store.getTotalSpace() / 50);
+    private ScratchSpace space() {
+        return new ScratchSpace(folder);
     }
 
     void drop(Call call) throws HostException {

@@ -86,7 +86,7 @@ final class Provisioning {
         side.coreDaemon.end(call);
         side.save(MirrorRecord.fresh(side.group, volume));
         guard.forget();
-        KeepMarker.of(mirror, side).clear();
+        mirror.keepMarker(side).clear();
         try {
             mirror.older(side, volume).drop(call);
             Reservation reservation = mirror.reservation(side, volume);
@@ -109,7 +109,7 @@ final class Provisioning {
         checkRecoverable(call);
         if (side.record().isEmpty()) {
             if (!mirror.hasDefaultBacking(volume)) {
-                KeepMarker.of(mirror, side).set(); // Whether the agent created the file is no longer known.
+                mirror.keepMarker(side).set(); // Whether the agent created the file is no longer known.
             }
             guard.record(call);
             side.save(MirrorRecord.fresh(side.group, volume).in(Sync.SOLO, RecordStamps.now()));

@@ -66,7 +66,7 @@ final class QemuExistingVolumes implements ExistingVolumes {
     private Optional<Volume> interrupted(QemuVolume side, Path device, Call call) throws HostException {
         return side.record()
                 .map(MirrorRecord::volume)
-                .filter(volume -> KeepMarker.of(mirror, side).isSet()
+                .filter(volume -> mirror.keepMarker(side).isSet()
                         && mirror.backing(side.group, volume).path().equals(device)
                         && mirror.guard(side, volume).fault(call).isEmpty());
     }
@@ -88,7 +88,7 @@ final class QemuExistingVolumes implements ExistingVolumes {
                 return;
             }
             // The marker comes first: a record without it would allow the backing to be deleted.
-            KeepMarker.of(mirror, side).set();
+            mirror.keepMarker(side).set();
             mirror.guard(side, volume).record(call);
             side.save(MirrorRecord.fresh(group, volume).in(Sync.SOLO, RecordStamps.now()));
         });
@@ -107,7 +107,7 @@ final class QemuExistingVolumes implements ExistingVolumes {
 
     @Override
     public void abandon(String group, Volume volume, Call call) throws HostException {
-        if (KeepMarker.of(mirror, mirror.side(group, volume.name())).isSet()) {
+        if (mirror.keepMarker(mirror.side(group, volume.name())).isSet()) {
             mirror.destroy(group, volume, call);
         }
     }

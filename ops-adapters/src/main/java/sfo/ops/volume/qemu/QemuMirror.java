@@ -1,6 +1,7 @@
 package sfo.ops.volume.qemu;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -19,12 +20,14 @@ import sfo.ops.volume.Backing;
 import sfo.ops.volume.ExistingVolumes;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.MirroredAdapter;
+import sfo.ops.volume.SnapshotImages;
 import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.StorageNetwork;
 import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.fs.FileSystems;
 import sfo.ops.volume.fs.Zfs;
 import sfo.ops.volume.qemu.daemon.FuseExport;
+import sfo.ops.volume.state.MarkerFile;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
@@ -83,9 +86,20 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         sides.afterProbe(this::watchOlderCopy);
     }
 
+    public String appliance() {
+        return appliance;
+    }
+
     /** Has a folder for each group, with a record of each volume. */
     public Path records() {
         return sides.records();
+    }
+
+    /** Empty if the volume is none of these. */
+    public Optional<MirrorRecord> record(String group, String volume) throws HostException {
+        return Files.exists(records().resolve(group).resolve(volume + ".json"))
+                ? side(group, volume).record()
+                : Optional.empty();
     }
 
     /** What keeps volumes from being devices of the kernel's NBD client; they are files by FUSE then. */
@@ -103,7 +117,8 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         QemuVolume side = side(group, volume);
         return side.record()
                 .map(MirrorRecord::volume)
-                .map(it -> new SnapshotImages(exec, side, backing(group, it), keptFolder(group, it)));
+                .map(it -> new SnapshotImages(
+                        group, it, keptFolder(group, it), new QemuImageSource(exec, side, backing(group, it))));
     }
 
     @Override
@@ -290,6 +305,13 @@ public final class QemuMirror implements Mirror, AutoCloseable {
                 .filter(lack -> pool || !network.kernelNbd() || !nbdLacks().isEmpty());
     }
 
+    /** While it is set, the backing is neither formatted nor deleted. */
+    MarkerFile keepMarker(QemuVolume side) {
+        return new MarkerFile(
+                records().resolve(side.group).resolve(side.name + ".keep"),
+                "The agent did not create this volume's data.");
+    }
+
     BackingGuard guard(QemuVolume side, Volume volume) {
         return new BackingGuard(
                 exec,
@@ -305,7 +327,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
                 throw new HostException("volume " + volume.name()
                         + " is not primary on this appliance; only a primary volume can be formatted");
             }
-            if (KeepMarker.of(this, side).isSet()) {
+            if (keepMarker(side).isSet()) {
                 throw new HostException(backing(group, volume).path() + " holds existing data and is never formatted;"
                         + " to finish the interrupted creation, repeat the command with --keep-data");
             }
@@ -333,8 +355,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
                         + " is primary on this appliance; release it first (sfo group destroy " + group + ")");
             }
             BackingGuard guard = guard(side, volume);
-            boolean ours =
-                    !KeepMarker.of(this, side).isSet() && guard.fault(call).isEmpty();
+            boolean ours = !keepMarker(side).isSet() && guard.fault(call).isEmpty();
             side.front.end(call);
             side.coreDaemon.end(call);
             instant().mend(side);
@@ -347,7 +368,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
             side.forget();
             guard.forget();
             side.vote.set(false);
-            KeepMarker.of(this, side).clear();
+            keepMarker(side).clear();
             try {
                 side.clear();
             } catch (IOException e) {

@@ -20,6 +20,7 @@ import sfo.ops.exec.Native;
 import sfo.ops.volume.DiskProbe;
 import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.StorageNetwork;
+import sfo.ops.volume.fs.FileSystemFreeze;
 import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.qemu.daemon.DaemonKeys;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
@@ -107,7 +108,7 @@ final class QemuVolume {
                 sides.look(this);
             }
         });
-        this.frozen = new FileSystemFreeze(exec, front);
+        this.frozen = new FileSystemFreeze(exec, front::disk);
         this.hold = new WriteHold(folder.resolve("hold"));
         this.vote = new VoteHold(
                 records.resolve(name + ".hold"), folder.resolve("held"), lock.newCondition(), () -> sides.tell(this));

@@ -8,7 +8,7 @@ import java.util.Map;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.Backing;
-import sfo.ops.volume.SplitBrainCopy;
+import sfo.ops.volume.PointInTimeCopy;
 import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.ops.volume.state.MirrorRecord;
@@ -21,7 +21,7 @@ import sfo.protocol.model.Volume;
  * A writable point-in-time copy of a replica that goes on replicating. The replica's daemon saves each block before the
  * primary overwrites it, and a daemon of the copy's own keeps what is written to the copy. Only changed blocks take space.
  */
-public final class ReplicaCopy {
+public final class ReplicaCopy implements PointInTimeCopy {
     private final QemuMirror mirror;
     private final String group;
     private final Volume volume;
@@ -42,7 +42,7 @@ public final class ReplicaCopy {
         this.daemon = new StorageDaemon(mirror.exec(), run, "copy", event -> {});
     }
 
-    /** The file that is the copy. */
+    @Override
     public Path disk() {
         return run.resolve("disk");
     }
@@ -51,6 +51,7 @@ public final class ReplicaCopy {
         return run.resolve("instant");
     }
 
+    @Override
     public void take(Call call) throws HostException {
         Backing saved = new Backing(scratch.resolve("overwritten.raw"), volume);
         Path overlay = scratch.resolve("written.qcow2");
@@ -59,11 +60,6 @@ public final class ReplicaCopy {
             Files.createDirectories(run);
             Files.createFile(instant());
             Files.createFile(disk());
-            long free = Files.getFileStore(scratch).getUsableSpace();
-            if (free < 2 * SplitBrainCopy.ROOM_LEFT) {
-                throw new HostException("only " + (free >> 20) + " MiB are free in " + scratch + "; expected "
-                        + ((2 * SplitBrainCopy.ROOM_LEFT) >> 20) + " MiB");
-            }
         } catch (IOException e) {
             throw new HostException("cannot prepare a copy of volume " + volume.name() + ": " + e, e);
         }
@@ -108,12 +104,7 @@ public final class ReplicaCopy {
                 call);
     }
 
-    /** Whether the copy is about to take the last of the space that the journal and the replicas need. */
-    public boolean isShortOfSpace() {
-        return Files.isDirectory(scratch) && scratch.toFile().getUsableSpace() < SplitBrainCopy.ROOM_LEFT;
-    }
-
-    /** Names the replica's daemon and link. The copy may break when they change. */
+    @Override
     public String source() throws HostException {
         QemuVolume side = mirror.side(group, volume.name());
         return side.coreDaemon.pid()
@@ -122,7 +113,7 @@ public final class ReplicaCopy {
                         .orElse("");
     }
 
-    /** Removes whatever exists of the copy, also after a crash. Its file system must be unmounted. */
+    @Override
     public void drop(Call call) throws HostException {
         daemon.kill(call);
         Mounts.clearDead(mirror.exec(), disk(), call);

@@ -32,6 +32,11 @@ public final class RecordFile {
         this.seen = folder.resolve(volume + ".seen");
     }
 
+    /** A file of this volume beside its record. */
+    public Path sibling(String extension) {
+        return file.resolveSibling(volume + "." + extension);
+    }
+
     /** Those of all volumes below a folder that has one for each group. */
     public static List<RecordFile> all(Path data) throws HostException {
         List<RecordFile> found = new ArrayList<>();

@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,13 +31,15 @@ class DrbdFilesTest {
             Map.of("a", "drbd:sfo-g1.tank", "b", "drbd:sfo-g1.tank"),
             Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/sdb", "b", "/dev/sdc"))));
 
+    private static final DrbdFiles.Local PLAIN = new DrbdFiles.Local(Optional.empty(), Optional.empty(), false);
+
     @TempDir
     Path root;
 
     private DrbdFiles files() throws HostException {
         DrbdFiles files = new DrbdFiles(
                 "a",
-                Map.of("a", "192.0.2.1", "b", "192.0.2.2"),
+                () -> Map.of("a", "192.0.2.1", "b", "192.0.2.2", "c", "192.0.2.3"),
                 0,
                 root.resolve("data"),
                 root.resolve("etc"),
@@ -48,7 +51,7 @@ class DrbdFilesTest {
     @Test
     void theSecretIsOnlyInPrivateFilesOutsideTheBootConfiguration() throws Exception {
         DrbdFiles files = files();
-        files.publish("g1", VOLUME);
+        files.publish("g1", VOLUME, PLAIN);
 
         ManagedDrbd.Secret secret = files.secret("g1", VOLUME);
         for (String name : List.of("run/sfo-g1.tank.res", "data/g1/tank.1.secret")) {
@@ -66,7 +69,8 @@ class DrbdFilesTest {
         DrbdFiles files = files();
         Durable.write(files.stub(VOLUME), "theirs".getBytes(StandardCharsets.UTF_8));
 
-        assertThatThrownBy(() -> files.publish("g1", VOLUME)).hasMessageContaining("was not written by this agent");
+        assertThatThrownBy(() -> files.publish("g1", VOLUME, PLAIN))
+                .hasMessageContaining("was not written by this agent");
         files.unpublish(VOLUME);
 
         assertThat(files.stub(VOLUME)).hasContent("theirs");
@@ -75,8 +79,37 @@ class DrbdFilesTest {
     @Test
     void theLocalSectionHasTheHostNameEvenIfThePeerIsNamedLikeIt() throws Exception {
         DrbdFiles files = files();
-        assertThat(files.text(VOLUME, "b", files.secret("g1", VOLUME)))
+        assertThat(files.text(VOLUME, "b", files.secret("g1", VOLUME), PLAIN))
                 .containsSubsequence("on \"b\"", "192.0.2.1:10809", "on \"b.peer\"", "192.0.2.2:10809");
+    }
+
+    @Test
+    void onlyTheLocalDiskIsTheLayer() throws Exception {
+        DrbdFiles files = files();
+        var local = new DrbdFiles.Local(Optional.empty(), Optional.of(Path.of("/dev/dm-3")), true);
+        assertThat(files.text(VOLUME, "a", files.secret("g1", VOLUME), local))
+                .containsSubsequence("fencing resource-and-stonith;", "/dev/dm-3", "/dev/sdc")
+                .doesNotContain("/dev/sdb");
+    }
+
+    @Test
+    void withSparesEachPairHasItsOwnSecretAndThePeerOutlastsTheAgent() throws Exception {
+        DrbdFiles files = files();
+        Volume three =
+                VOLUME.withManagedDrbd(VOLUME.managedDrbd().map(drbd -> drbd.adding("c", "b", Optional.empty())));
+        Set<String> secrets = new HashSet<>(Set.of(files.secret("g1", three).value()));
+        for (String peer : List.of("b", "c")) {
+            files.publish("g1", three, new DrbdFiles.Local(Optional.of(peer), Optional.empty(), false));
+            secrets.add(Files.readString(root.resolve("run/sfo-g1.tank.res"))
+                    .replaceAll("(?s).*shared-secret \"(\\w+).*", "$1"));
+        }
+        assertThat(secrets).hasSize(3).allMatch(secret -> secret.length() == 48);
+        files.publish("g1", three, PLAIN);
+        assertThat(files.publishedPeer(three)).contains("c");
+        assertThat(root.resolve("run/sfo-g1.tank.res"))
+                .content()
+                .contains("192.0.2.3")
+                .doesNotContain("192.0.2.2");
     }
 
     @Test

@@ -3,11 +3,15 @@ package sfo.ops.volume.drbd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Instant;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
@@ -109,6 +113,35 @@ class DrbdStatesTest {
     void bothSidesOfAMirrorThatIsWell() {
         assertIs(state(Role.PRIMARY, Sync.REPLICATING, PRIMARY, false), Role.PRIMARY, Sync.REPLICATING);
         assertIs(state(Role.SECONDARY, Sync.REPLICATING, REPLICA, false), Role.SECONDARY, Sync.REPLICATING);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "Primary,   Secondary, Diskless,     Established, UpToDate,     REPLICATING",
+        "Primary,   Secondary, Inconsistent, SyncTarget,  UpToDate,     REPLICATING",
+        "Primary,   Secondary, Diskless,     Established, Inconsistent, FAILED",
+        "Primary,   Secondary, UpToDate,     Established, Diskless,     SOLO",
+        "Primary,   Secondary, UpToDate,     VerifyS,     UpToDate,     REPLICATING",
+        "Secondary, Primary,   UpToDate,     Established, Diskless,     REPLICATING",
+        "Secondary, Primary,   UpToDate,     SyncSource,  Inconsistent, REPLICATING",
+        "Secondary, Primary,   UpToDate,     VerifyT,     UpToDate,     REPLICATING",
+        "Secondary, Primary,   UpToDate,     WFBitMapT,   UpToDate,     LOST",
+        "Secondary, Primary,   Diskless,     Established, UpToDate,     FAILED"
+    })
+    void replicatingMeansThatTheReplicaHasEveryWrite(
+            String role, String peerRole, String disk, String replication, String peerDisk, Sync expected) {
+        Role recorded = Role.valueOf(role.toUpperCase(Locale.ROOT));
+        String now = said(role, "Connected role:" + peerRole, disk, replication, peerDisk, 0);
+        assertIs(state(recorded, Sync.REPLICATING, now, false), recorded, expected);
+    }
+
+    @Test
+    void aFrozenManagedPrimaryIsNotStandalone() {
+        Volume managed = VOLUME.withManagedDrbd(
+                Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/sdb", "b", "/dev/sdb"))));
+        MirrorRecord record = MirrorRecord.fresh("g1", managed).as(Role.PRIMARY, Sync.REPLICATING, SINCE);
+        Optional<DrbdStatus> frozen = DrbdStatus.parse(ALONE.replace(" suspended:no", " suspended:fencing"));
+        assertIs(DrbdStates.of(record, frozen, false), Role.PRIMARY, Sync.BLOCKED);
     }
 
     @Test

@@ -19,6 +19,7 @@ import sfo.agent.runtime.AgentContext;
 import sfo.config.load.Settings;
 import sfo.protocol.control.Drill;
 import sfo.protocol.control.Views;
+import sfo.protocol.model.Engine;
 import sfo.protocol.model.Reason;
 
 /** Reports the state of this appliance, its peers and its groups. */
@@ -58,7 +59,13 @@ public final class LocalAppliance implements ApplianceOperations {
                 .thenCombine(
                         access.members(),
                         (groups, members) -> new Views.StatusView(
-                                access.self(), agent.version(), agent.bootIdentity(), members, groups));
+                                access.self(),
+                                agent.version(),
+                                agent.bootIdentity(),
+                                members,
+                                groups,
+                                Optional.of(agent.settings().defaultEngine())
+                                        .filter(engine -> engine != Engine.BUILTIN)));
     }
 
     /** @param found by group, what its patterns match and what stays behind */

@@ -44,7 +44,7 @@ final class MemberRebuild {
                     DefinitionRules.withRebuilt(known.state().definition().orElseThrow(), c);
             boolean self = member.equals(access.self());
             if (self && known.standing() == Standing.HOLDS) {
-                return refused(member + " is the active appliance, and only a standby can be rebuilt");
+                return replaceServedDisks(known, after, c, by);
             }
             boolean renames = self && !(c.nics().isEmpty() && c.backing().isEmpty());
             Optional<Answer> refusal = renames ? Optional.empty() : access.notNow(c.group(), known);
@@ -70,6 +70,38 @@ final class MemberRebuild {
         });
     }
 
+    /** DRBD serves from the replica while a failed local disk is replaced. It refuses a disk that has not failed. */
+    private CompletionStage<Answer> replaceServedDisks(
+            GroupViews.Known known, GroupDefinition after, Requests.MembersChange c, Operator by) {
+        List<Volume> volumes = after.volumes().stream()
+                .filter(volume -> c.backing().containsKey(volume.name()))
+                .toList();
+        if (volumes.isEmpty()
+                || !c.nics().isEmpty()
+                || volumes.stream().anyMatch(volume -> volume.managedDrbd().isEmpty())) {
+            return refused(access.self() + " is the active appliance, and only a standby can be rebuilt, except for a"
+                    + " failed disk of --engine drbd, named with --backing");
+        }
+        Optional<Answer> refusal = access.notNow(c.group(), known);
+        List<String> self = List.of(access.self());
+        return refusal.isPresent()
+                ? completedFuture(refusal.get())
+                : replicas.ifUsable(
+                        c.group(),
+                        self,
+                        volumes,
+                        c.wipe(),
+                        () -> replicas.create(c.group(), self, volumes)
+                                .thenCompose(attached -> define(c, by))
+                                .exceptionally(MemberRebuild::incomplete));
+    }
+
+    private static Answer incomplete(Throwable e) {
+        return Answer.of(
+                ExitCode.NEEDS_ATTENTION,
+                "The rebuild is incomplete: " + Failures.why(e) + ". Fix the cause and repeat the command.");
+    }
+
     private CompletionStage<Answer> recreate(
             GroupViews.Known known, GroupDefinition after, Requests.MembersChange c, Operator by) {
         return replicas.create(c.group(), c.in().stream().toList(), after.volumes())
@@ -87,9 +119,7 @@ final class MemberRebuild {
                     return after;
                 }))
                 .thenCompose(released -> define(c, by))
-                .exceptionally(e -> Answer.of(
-                        ExitCode.NEEDS_ATTENTION,
-                        "The rebuild is incomplete: " + Failures.why(e) + ". Fix the cause and repeat the command."));
+                .exceptionally(MemberRebuild::incomplete);
     }
 
     /** While nothing is served there is no source to copy from, so a new path must name the same disk. */

@@ -3,7 +3,10 @@ package sfo.agent.operations.local.volume;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -16,6 +19,7 @@ import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
@@ -38,12 +42,13 @@ final class DrbdPlanning {
         this.replicas = replicas;
     }
 
-    /** Runs {@code next} with the planned volume, unless a member cannot carry it. */
+    /** Runs {@code next} with the planned new volume, unless a member cannot carry it. */
     CompletionStage<Answer> plan(
             GroupDefinition group,
             List<GroupDefinition> known,
-            Requests.NewVolume n,
+            Requests.NewVolumes request,
             Function<Volume, CompletionStage<Answer>> next) {
+        Requests.NewVolume n = request.volumes().get(0);
         Volume draft;
         try {
             draft = DefinitionRules.volumes(
@@ -61,11 +66,69 @@ final class DrbdPlanning {
         } catch (IllegalArgumentException e) {
             return usage(e);
         }
+        return surveyed(group, draft, Feature.MANAGED_DRBD, surveys -> {
+            if (!request.keepData()) {
+                return planned(group, known, draft, n.bytes(), surveys, next);
+            }
+            ManagedDrbd.Survey own = Objects.requireNonNull(surveys.get(access.self()));
+            long bytes = ManagedDrbd.deviceBytes(own.fileSystemBytes());
+            if (bytes == 0) {
+                return refused(List.of(ReasonCode.BACKING_UNUSABLE.blocks(
+                        draft.device(access.self())
+                                + " holds no ext4, XFS or btrfs file system, and a ZFS pool leaves no room for DRBD's metadata",
+                        "use --engine builtin")));
+            }
+            Optional<String> shrink =
+                    ManagedDrbdRules.shrinking(n.fileSystem(), draft.device(access.self()), own.bytes());
+            List<Reason> full = withoutRoom(draft, surveys, bytes, shrink);
+            return full.isEmpty() ? planned(group, known, draft, bytes, surveys, next) : refused(full);
+        });
+    }
+
+    /** Runs {@code next} with the volume as a DRBD resource on the same devices. */
+    CompletionStage<Answer> planConversion(
+            GroupDefinition group,
+            List<GroupDefinition> known,
+            Volume volume,
+            Function<Volume, CompletionStage<Answer>> next) {
+        // Its own port is in use until the conversion has finished.
+        Volume draft = new Volume(
+                volume.name(),
+                volume.bytes(),
+                volume.fileSystem(),
+                volume.mode(),
+                volume.onLinkLoss(),
+                DefinitionRules.nextPort(known),
+                volume.backing());
+        return surveyed(group, draft, Feature.DRBD_ENGINE, surveys -> {
+            List<Reason> full = withoutRoom(draft, surveys, volume.bytes(), Optional.empty());
+            return full.isEmpty() ? planned(group, known, draft, volume.bytes(), surveys, next) : refused(full);
+        });
+    }
+
+    private List<Reason> withoutRoom(
+            Volume draft, Map<String, ManagedDrbd.Survey> surveys, long bytes, Optional<String> shrink) {
+        return surveys.entrySet().stream()
+                .flatMap(survey -> ManagedDrbdRules.withoutRoom(
+                        survey.getKey(),
+                        draft.device(survey.getKey()),
+                        survey.getValue().bytes(),
+                        bytes,
+                        shrink.filter(any -> survey.getKey().equals(access.self())))
+                        .stream())
+                .toList();
+    }
+
+    private CompletionStage<Answer> surveyed(
+            GroupDefinition group,
+            Volume draft,
+            Feature needed,
+            Function<Map<String, ManagedDrbd.Survey>, CompletionStage<Answer>> next) {
         return access.survey(group.members()).thenCompose(surveys -> {
             List<Reason> older = surveys.stream()
-                    .filter(survey -> !survey.supports(Feature.MANAGED_DRBD))
+                    .filter(survey -> !survey.supports(needed))
                     .map(survey -> ReasonCode.UPGRADE_NEEDED.blocks(
-                            "the agent on " + survey.appliance() + " is an older release without --engine drbd",
+                            "the agent on " + survey.appliance() + " is an older release that cannot do this with DRBD",
                             "upgrade the agent on " + survey.appliance()))
                     .toList();
             return !older.isEmpty()
@@ -74,26 +137,28 @@ final class DrbdPlanning {
                         List<Reason> faults = replies.stream()
                                 .flatMap(reply -> fault(reply).stream())
                                 .toList();
-                        if (!faults.isEmpty()) {
-                            return refused(faults);
-                        }
-                        Volume planned;
-                        try {
-                            planned = ManagedDrbdRules.plan(
-                                    group.name(),
-                                    draft,
-                                    n.bytes(),
-                                    UUID.randomUUID().toString(),
-                                    known,
-                                    replies.stream()
-                                            .flatMap(reply -> reply.drbd().stream())
-                                            .toList());
-                        } catch (IllegalArgumentException e) {
-                            return usage(e);
-                        }
-                        return next.apply(planned);
+                        Map<String, ManagedDrbd.Survey> byMember = new TreeMap<>();
+                        replies.forEach(reply -> reply.drbd().ifPresent(survey -> byMember.put(reply.from(), survey)));
+                        return faults.isEmpty() ? next.apply(byMember) : refused(faults);
                     });
         });
+    }
+
+    private static CompletionStage<Answer> planned(
+            GroupDefinition group,
+            List<GroupDefinition> known,
+            Volume draft,
+            long bytes,
+            Map<String, ManagedDrbd.Survey> surveys,
+            Function<Volume, CompletionStage<Answer>> next) {
+        Volume planned;
+        try {
+            planned = ManagedDrbdRules.plan(
+                    group.name(), draft, bytes, UUID.randomUUID().toString(), known, List.copyOf(surveys.values()));
+        } catch (IllegalArgumentException e) {
+            return usage(e);
+        }
+        return next.apply(planned);
     }
 
     private Optional<Reason> fault(ReplicaCreated reply) {
@@ -106,14 +171,12 @@ final class DrbdPlanning {
                                         + access.self() + " has " + peer.mirrorAddress())
                                 .findFirst()))
                 .map(why -> ReasonCode.BACKING_UNUSABLE.blocks(
-                        reply.from() + ": " + why, "fix the cause, or use the built-in mirror"));
+                        reply.from() + ": " + why, "fix the cause, or use the built-in mirror (--engine builtin)"));
     }
 
     /** A line that recommends DRBD for a volume of the built-in mirror; empty unless every member could run it. */
     CompletionStage<String> recommendation(GroupDefinition group, Volume volume) {
         if (!(volume.kind() instanceof VolumeKind.BuiltIn)
-                || group.members().size() > 2
-                || group.autoFailover().isPresent()
                 || !volume.backing().values().stream().allMatch(path -> path.startsWith("/dev/"))) {
             return completedFuture("");
         }
@@ -135,7 +198,7 @@ final class DrbdPlanning {
         return completedFuture(Answer.of(ExitCode.USAGE, String.valueOf(e.getMessage())));
     }
 
-    private static CompletionStage<Answer> refused(List<Reason> reasons) {
+    static CompletionStage<Answer> refused(List<Reason> reasons) {
         return completedFuture(Answer.refused("The DRBD resource cannot be created. No changes were made.", reasons));
     }
 }

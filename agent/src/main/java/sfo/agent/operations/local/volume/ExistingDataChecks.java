@@ -46,8 +46,7 @@ final class ExistingDataChecks {
                             "",
                             part.host()
                                     .mirror()
-                                    .existing()
-                                    .inspect(
+                                    .inspectExisting(
                                             group,
                                             volume,
                                             Path.of(device),
@@ -60,7 +59,7 @@ final class ExistingDataChecks {
     /** Runs {@code next} if the data can be kept, and nothing on the peer endangers it. */
     CompletionStage<Answer> ifSafe(
             String group, Volume volume, List<String> peers, boolean wipe, Supplier<CompletionStage<Answer>> next) {
-        String device = volume.backing().getOrDefault(access.self(), "");
+        String device = volume.device(access.self());
         return inspect(group, volume.name(), device).thenCompose(inspected -> {
             if (!(inspected.body().orElse(null) instanceof ExistingData data)) {
                 return completedFuture(inspected);
@@ -88,7 +87,7 @@ final class ExistingDataChecks {
     }
 
     private CompletionStage<Optional<Reason>> sameDisk(String peer, String group, Volume volume) {
-        String backing = volume.backing().getOrDefault(peer, "");
+        String backing = volume.device(peer);
         return ReplicaChecksums.ofFirstPiece(part, access.self(), peer, group, volume)
                 .orTimeout(LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                 .thenCombine(

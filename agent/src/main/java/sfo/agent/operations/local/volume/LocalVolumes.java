@@ -58,6 +58,7 @@ public final class LocalVolumes implements VolumeOperations {
     public final Replicas replicas;
     private final ExistingDataChecks existing;
     private final DrbdPlanning drbd;
+    private final VolumeConversion conversion;
 
     /** Groups in which volumes are being created. The clean-up after one failure must not remove another command's volume. */
     private final Set<String> creating = ConcurrentHashMap.newKeySet();
@@ -69,11 +70,18 @@ public final class LocalVolumes implements VolumeOperations {
         this.replicas = new Replicas(part, access);
         this.existing = new ExistingDataChecks(part, access, replicas);
         this.drbd = new DrbdPlanning(agent, access, replicas);
+        this.conversion = new VolumeConversion(part, access, replicas, drbd);
     }
 
     @Override
     public CompletionStage<Answer> existingData(String group, String volume, String device) {
         return existing.inspect(group, volume, device);
+    }
+
+    @Override
+    public CompletionStage<Answer> convertVolume(
+            String group, String volume, boolean dryRun, Operator by, Consumer<Progress> progress) {
+        return conversion.convert(group, volume, dryRun, by, progress);
     }
 
     @Override
@@ -100,17 +108,11 @@ public final class LocalVolumes implements VolumeOperations {
             return CompletableFuture.completedFuture(refused.get());
         }
         GroupDefinition group = s.state().definition().orElseThrow();
-        if (n.managedDrbd() && group.members().size() > 2) {
-            return CompletableFuture.completedFuture(Answer.of(
-                    ExitCode.USAGE,
-                    "--engine drbd needs a group of two members, but group " + group.name() + " has "
-                            + group.members().size() + "; use the built-in mirror"));
-        }
         if (n.managedDrbd()) {
             return drbd.plan(
                     group,
                     known,
-                    n.volumes().get(0),
+                    n,
                     volume -> checkAndCreate(n, s, List.of(volume), by, progress)
                             .thenApply(answer -> answer.exit() != ExitCode.DONE
                                     ? answer
@@ -189,7 +191,7 @@ public final class LocalVolumes implements VolumeOperations {
     private CompletionStage<Answer> abandon(String group, Volume volume, Answer failed) {
         return part.runner()
                 .blocking(() -> {
-                    host().mirror().existing().abandon(group, volume, Call.within(LIMIT));
+                    host().mirror().existing(volume).abandon(group, volume, Call.within(LIMIT));
                     return "";
                 })
                 .exceptionally(e -> ", but the device has not been released: " + e.getMessage())
@@ -243,7 +245,7 @@ public final class LocalVolumes implements VolumeOperations {
     private List<String> prepare(String group, Volume volume, Claim claim, boolean keepData) throws Exception {
         Call call = Call.within(LIMIT);
         if (keepData) {
-            host().mirror().existing().keep(group, volume, claim, call);
+            host().mirror().existing(volume).keep(group, volume, claim, call);
             if (!volume.hasPool()) {
                 return List.of();
             }
@@ -256,7 +258,7 @@ public final class LocalVolumes implements VolumeOperations {
         try {
             primary.apply(resource, call);
             if (keepData) {
-                return host().mirror().existing().preparePool(group, volume, claim, call);
+                return host().mirror().existing(volume).preparePool(group, volume, claim, call);
             }
             host().mirror().format(group, volume, call);
             return List.of();

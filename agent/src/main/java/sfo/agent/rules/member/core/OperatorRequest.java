@@ -59,8 +59,14 @@ public sealed interface OperatorRequest {
      *
      * @param skip the resources to leave offline
      * @param override why writes may continue although no majority has recorded the replicas as outdated
+     * @param restart whether to restart a group that has no fault
      */
-    record Resume(Operator by, List<String> skip, Optional<String> override) implements OperatorRequest {
+    record Resume(Operator by, List<String> skip, Optional<String> override, boolean restart)
+            implements OperatorRequest {
+        public Resume(Operator by, List<String> skip, Optional<String> override) {
+            this(by, skip, override, false);
+        }
+
         public Resume(Operator by) {
             this(by, List.of(), Optional.empty());
         }

@@ -114,7 +114,8 @@ public final class Escalation {
                 Stream.concat(health.faults().stream(), otherOutages()).toList();
         boolean served = context.isActive()
                 && context.journal().openOperation().isEmpty()
-                && faults.stream().allMatch(fault -> fault.kind() == Fault.Kind.ERRORS);
+                && faults.stream()
+                        .allMatch(fault -> fault.kind() == Fault.Kind.ERRORS || fault.kind() == Fault.Kind.DETACHED);
         Advice advice = context.ownsClaim() && !faults.isEmpty() ? advice(faults) : new Advice("", "");
         return Optional.of(new Health(served, faults, advice.text, advice.command));
     }
@@ -166,6 +167,9 @@ public final class Escalation {
         Optional<String> to = health.healthier().filter(any -> context.isActive() || fault.isOfStorage());
         if (to.isPresent()) {
             return new Advice("to serve the group from " + to.get(), "sfo move " + group + " --to " + to.get());
+        }
+        if (fault.kind() == Fault.Kind.DETACHED) {
+            return new Advice("no standby can take over now; repair or replace the disk", "");
         }
         return fault.kind() == Fault.Kind.LINK || !context.isActive()
                 ? new Advice("no standby can take over now; repair this, and service resumes automatically", "")

@@ -184,6 +184,7 @@ public final class AutomaticFailover {
                 && group.former().isEmpty()
                 && replicas.replicated().count() == group.mirroredVolumes().size()
                 && ProtectionRules.againstAutoFailover(group).isEmpty()
+                && VoteRules.restrainsDrbd(group, journal.replicas())
                 && (LeaseRules.binds(group) || context.me().fenceAgent(active).isPresent());
     }
 

@@ -32,7 +32,6 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ReplicaRecord;
-import sfo.protocol.model.VolumeKind;
 import sfo.protocol.peer.GroupMessage.Beat;
 
 /** Asks for the health probes, remembers their results, and tells the other machines whether a standby is healthier. */
@@ -111,15 +110,15 @@ public final class HealthMachine {
             return found;
         }
         Stream<Fault> unusable = replicas.replicated()
-                .filter(state -> state.sync() == Sync.FAILED && state.role() != Role.PRIMARY && isBuiltIn(state))
+                .filter(state -> state.sync() == Sync.FAILED && state.role() != Role.PRIMARY && isManaged(state))
                 .filter(state -> found.stream().noneMatch(fault -> fault.name().equals(state.volume())))
                 .map(state -> Fault.Kind.DISK.fails(
                         state.volume(), "the disk of volume " + state.volume() + " is not usable: " + state.detail()));
         return Stream.concat(found.stream(), unusable).toList();
     }
 
-    private boolean isBuiltIn(MirrorState state) {
-        return context.definition().volume(state.volume()).orElseThrow().kind() instanceof VolumeKind.BuiltIn;
+    private boolean isManaged(MirrorState state) {
+        return context.definition().volume(state.volume()).orElseThrow().hasManagedMirror();
     }
 
     public Ladder.Rung rung(Fault fault) {
@@ -175,7 +174,8 @@ public final class HealthMachine {
 
     /** Whether a resume would fail, and make the only complete copy count as outdated on the way. */
     public boolean mustNotResume() {
-        return faults().stream().anyMatch(fault -> fault.kind() == Fault.Kind.DISK)
+        return faults().stream()
+                        .anyMatch(fault -> fault.kind() == Fault.Kind.DISK || fault.kind() == Fault.Kind.DETACHED)
                 && healthier().isPresent();
     }
 

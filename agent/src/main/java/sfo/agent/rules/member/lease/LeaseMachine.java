@@ -12,12 +12,12 @@ import sfo.agent.rules.group.LeaseRules;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.agent.rules.readiness.VoteRules;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.Lease;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Timings;
-import sfo.protocol.model.VolumeKind;
 
 /**
  * Both sides of the lease. An appliance stores that it is bound before it announces so, and no other appliance relies
@@ -215,14 +215,15 @@ public final class LeaseMachine {
 
     /**
      * Whether the owner of the claim has passed no traffic for this long, as far as this appliance can tell. The voters
-     * confirm that when they grant a claim. DRBD refuses a second primary, so its groups need the owner to be down.
+     * confirm that when they grant a claim. A DRBD primary that holds no writes must be down instead.
      */
     public boolean hasExpired(Duration longer) {
         String owner = context.claim().appliance();
         long wait = expiryWait().plus(longer).toNanos();
         return LeaseRules.binds(context.definition())
                 && LeaseRules.isBound(context.journal())
-                && context.definition().volumes().stream().noneMatch(volume -> volume.kind() instanceof VolumeKind.Drbd)
+                && VoteRules.restrainsDrbd(
+                        context.definition(), context.journal().replicas())
                 && memory.activeHeardAt().values().stream().allMatch(heard -> context.isPast(heard + wait))
                 && liveness.lastInGroup(owner).stream().allMatch(last -> context.isPast(last.nanos() + wait));
     }

@@ -110,7 +110,8 @@ public final class ResumeMachine {
                             Ladder.cause(health.faults()).orElseThrow().text(),
                             "run: sfo move " + context.group() + " --to " + to));
         } else if (context.isActive()
-                && (!monitor.faults().isEmpty()
+                && (request.restart()
+                        || !monitor.faults().isEmpty()
                         || !health.faults().isEmpty()
                         || !request.skip().equals(context.journal().skipped()))) {
             if (!awaitsVote(request)) {

@@ -45,7 +45,9 @@ public final class ServiceMonitor {
     private boolean isLeftToLadder() {
         return health.isRepairing()
                 || health.faults().stream()
-                        .anyMatch(fault -> fault.isOfStorage() || fault.hangs() || fault.kind() == Fault.Kind.DAMAGE);
+                        .anyMatch(fault -> (fault.isOfStorage() && fault.isOutage())
+                                || fault.hangs()
+                                || fault.kind() == Fault.Kind.DAMAGE);
     }
 
     /** Probes as soon as no operation is in progress. */

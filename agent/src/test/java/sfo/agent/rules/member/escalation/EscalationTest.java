@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import sfo.agent.rules.health.HealthViews;
 import sfo.agent.rules.health.Ladder;
 import sfo.agent.rules.member.MemberStatus;
 import sfo.agent.rules.member.OneMember;
@@ -32,6 +33,7 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.OtherCopies;
+import sfo.protocol.model.ReasonCode;
 
 /** Members a and b and witness w exchange their real heartbeats, and the probes of a find faults. */
 class EscalationTest {
@@ -136,6 +138,19 @@ class EscalationTest {
         assertThat(health().served()).isFalse();
         assertThat(a.wants(new OperatorRequest.Resume(OneMember.ROOT)).answer().exit())
                 .isEqualTo(ExitCode.REFUSED);
+    }
+
+    @Test
+    void aDetachedDiskIsServedAndStillSendsTheGroupAway() {
+        Fault detached = Kind.DETACHED.fails("tank", "served from the replica");
+        find(a, detached);
+        assertThat(handsOver()).isTrue();
+
+        start(MANUAL);
+        find(a, detached);
+        assertThat(health().served()).isTrue();
+        assertThat(health().command()).isEqualTo("sfo move files --to b");
+        assertThat(HealthViews.ofOwner("a", health(), true)).singleElement().matches(ReasonCode.DISK_DETACHED::isOf);
     }
 
     @Test

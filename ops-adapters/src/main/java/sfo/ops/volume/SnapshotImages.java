@@ -1,4 +1,4 @@
-package sfo.ops.volume.qemu;
+package sfo.ops.volume;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -7,7 +7,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -15,18 +14,25 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.autoservice.Snapshots;
 import sfo.ops.exec.Durable;
-import sfo.ops.exec.Exec;
-import sfo.ops.volume.Backing;
-import sfo.ops.volume.SplitBrainCopy;
+import sfo.protocol.model.Volume;
 
 /**
  * Snapshots taken by the mirror, for file systems that have none. Each is a mountable file {@code GROUP.VOLUME@NAME} on
  * the appliance that took it. It is a clone if the file system of the backing file supports clones. Otherwise it is a
  * sparse copy of the volume as of the start of the copy, made while clients keep writing.
  */
-record SnapshotImages(Exec exec, QemuVolume side, Backing backing, Path folder) implements Snapshots {
+public record SnapshotImages(String group, Volume volume, Path folder, Source source) implements Snapshots {
+    /** An engine's way to copy a served volume as of one instant. */
+    public interface Source {
+        /** @param image an empty file */
+        void copyTo(Backing image, Call call) throws HostException;
+
+        /** Removes what an interrupted copy has left in the engine. */
+        void abandon(Call call) throws HostException;
+    }
+
     private Path file(String name) {
-        return folder.resolve(side.group + "." + side.name + "@" + name);
+        return folder.resolve(group + "." + volume.name() + "@" + name);
     }
 
     @Override
@@ -60,9 +66,7 @@ record SnapshotImages(Exec exec, QemuVolume side, Backing backing, Path folder) 
             needRoom();
             Files.createFile(
                     unfinished, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("r--------")));
-            if (!cloned(unfinished, call)) {
-                copy(unfinished, call);
-            }
+            source.copyTo(new Backing(unfinished, volume), call);
             Durable.sync(unfinished);
             Files.move(unfinished, file(name));
             Durable.sync(folder);
@@ -73,35 +77,12 @@ record SnapshotImages(Exec exec, QemuVolume side, Backing backing, Path folder) 
         }
     }
 
-    private boolean cloned(Path unfinished, Call call) throws HostException {
-        List<String> clone = List.of("cp", "--reflink=always", backing.path().toString(), unfinished.toString());
-        return !backing.isDevice()
-                && side.frozen.during(call, () -> exec.run(call, clone, "").ok());
-    }
-
-    private void copy(Path unfinished, Call call) throws HostException, IOException {
-        Backing image = new Backing(unfinished, backing.volume());
-        image.make();
-        side.frozen.during(call, () -> {
-            side.core.holdInstant(backing, image, call);
-            return image;
-        });
-        // the daemon writes there too, the same bytes; one request at a time, since QEMU 7.2 may abort at two that
-        // overlap
-        List<String> argv = new ArrayList<>(List.of("qemu-img", "convert", "-n", "--target-is-zero", "-m", "1"));
-        argv.addAll(List.of("-f", "raw", "-O", "raw", "-t", image.isWrittenDirectly() ? "none" : "writeback"));
-        argv.addAll(
-                List.of("nbd+unix:///" + CoreDaemon.INSTANT + "?socket=" + side.front.socket(), unfinished.toString()));
-        exec.tell(call, argv.toArray(String[]::new));
-        side.core.dropInstant(call);
-    }
-
     /** As much as the volume is large, for a clone too: the volume's own file may lie there, and has to take every write. */
     private void needRoom() throws HostException, IOException {
-        long bytes = backing.volume().bytes();
+        long bytes = volume.bytes();
         long free = Files.getFileStore(folder).getUsableSpace();
         if (free < bytes + SplitBrainCopy.ROOM_LEFT) {
-            throw new HostException("not enough space for a snapshot of volume " + side.name + ": " + (free >> 20)
+            throw new HostException("not enough space for a snapshot of volume " + volume.name() + ": " + (free >> 20)
                     + " MiB are free in " + folder + ", and " + ((bytes + SplitBrainCopy.ROOM_LEFT) >> 20)
                     + " MiB are needed; free up space or keep fewer snapshots");
         }
@@ -112,9 +93,7 @@ record SnapshotImages(Exec exec, QemuVolume side, Backing backing, Path folder) 
         for (String name : all()) {
             if (name.endsWith(SplitBrainCopy.UNFINISHED)
                     && named.test(name.substring(0, name.lastIndexOf(SplitBrainCopy.UNFINISHED)))) {
-                if (side.coreDaemon.running()) {
-                    side.core.dropInstant(call);
-                }
+                source.abandon(call);
                 remove(name, call);
             }
         }
@@ -122,6 +101,6 @@ record SnapshotImages(Exec exec, QemuVolume side, Backing backing, Path folder) 
 
     @Override
     public void remove(String name, Call call) throws HostException {
-        new Backing(file(name), backing.volume()).remove();
+        new Backing(file(name), volume).remove();
     }
 }

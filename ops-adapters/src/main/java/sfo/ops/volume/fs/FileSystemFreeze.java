@@ -1,39 +1,41 @@
-package sfo.ops.volume.qemu;
+package sfo.ops.volume.fs;
 
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Streaming;
-import sfo.ops.volume.fs.Mounts;
 
 /**
  * Freezes a volume's file system briefly, so that all its data is on disk and nothing is written. Only one freeze runs
  * at a time.
  */
-final class FileSystemFreeze {
+public final class FileSystemFreeze {
     private static final String LONGEST_SECONDS = "4";
 
     private final Exec exec;
-    private final FrontEnd front;
+    private final Supplier<Path> disk;
 
-    FileSystemFreeze(Exec exec, FrontEnd front) {
+    /** @param disk the file or device that is mounted */
+    public FileSystemFreeze(Exec exec, Supplier<Path> disk) {
         this.exec = exec;
-        this.front = front;
+        this.disk = disk;
     }
 
     @FunctionalInterface
-    interface Work<T> {
+    public interface Work<T> {
         T run() throws HostException;
     }
 
     /** Should the agent die meanwhile, another process thaws it: clients wait seconds, never for ever. A pool is not frozen. */
-    synchronized <T> T during(Call call, Work<T> work) throws HostException {
+    public synchronized <T> T during(Call call, Work<T> work) throws HostException {
         // any other is a bind mount of it
-        Optional<Mounts.Mount> mount = Mounts.of(front.disk()).stream().findFirst();
+        Optional<Mounts.Mount> mount = Mounts.of(disk.get()).stream().findFirst();
         if (mount.isEmpty()) {
             return work.run();
         }

@@ -1,0 +1,39 @@
+package sfo.agent.cli.volume;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import sfo.agent.cli.command.Session;
+import sfo.protocol.control.Answer;
+
+/** {@code sfo cdp convert}: moves a volume from the built-in mirror to DRBD. */
+@Command(
+        name = "convert",
+        description = {
+            "Convert a volume from the built-in mirror to DRBD, on the same devices and with its data.",
+            "Each device needs room for DRBD's metadata behind the volume. The group is restarted, and the volume is then"
+                    + " copied to the replica in full. If the command is interrupted, repeat it."
+        },
+        footer = {"", "Examples:", "  sfo cdp convert g1/tank --dry-run", "  sfo cdp convert g1/tank"})
+final class ConvertVolume extends CdpCommands.OnVolume {
+    @Option(names = "--dry-run", description = "Check every member, but change nothing.")
+    boolean dryRun;
+
+    @Override
+    protected Answer run() {
+        CdpCommands.Found found = found();
+        String group = found.group().name();
+        String question =
+                "Convert " + group + "/" + found.volume() + " to DRBD, whose link is not encrypted? Clients pause"
+                        + " while the group restarts, and a failover loses writes until the replica is copied.";
+        if (!dryRun && !session().confirmed(question, yes)) {
+            return Session.unchanged();
+        }
+        session().console.onDetach("sfo: detached; the conversion continues. See: sfo cdp show " + group);
+        return session()
+                .follow(
+                        progress -> operations()
+                                .volumes()
+                                .convertVolume(group, found.volume(), dryRun, operator(), progress),
+                        steps());
+    }
+}

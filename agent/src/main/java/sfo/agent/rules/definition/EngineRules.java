@@ -1,0 +1,59 @@
+package sfo.agent.rules.definition;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import sfo.protocol.control.Requests;
+import sfo.protocol.model.Engine;
+import sfo.protocol.model.Volume;
+
+/** Chooses the engine of a new volume, and the default of a new appliance. */
+public final class EngineRules {
+    private EngineRules() {}
+
+    /** @param why completes "because" */
+    public record Choice(Engine engine, String why) {
+        public String describe() {
+            return engine.word() + ", because " + why;
+        }
+    }
+
+    /** @param separateNetwork whether the mirror address differs from the agent's */
+    public static Choice forAppliance(boolean hasDrbd, boolean separateNetwork) {
+        if (!hasDrbd) {
+            return new Choice(Engine.BUILTIN, "the DRBD module or drbd-utils is missing");
+        }
+        return separateNetwork
+                ? new Choice(Engine.DRBD, "DRBD is installed and the mirror has its own network")
+                : new Choice(
+                        Engine.BUILTIN, "DRBD's link is not encrypted, and no separate --mirror-address was given");
+    }
+
+    /**
+     * @param typed the value of {@code --engine}
+     * @param configured the setting {@code default-engine}
+     */
+    public static Choice forVolume(
+            Optional<Engine> typed, Optional<Engine> configured, List<String> members, Requests.NewVolume volume) {
+        if (typed.isPresent()) {
+            return new Choice(typed.get(), "--engine says so");
+        }
+        if (configured.orElse(Engine.BUILTIN) == Engine.BUILTIN) {
+            return new Choice(Engine.BUILTIN, "the setting default-engine is not drbd");
+        }
+        return againstDrbd(members, volume.backing(), volume.mode(), volume.onLinkLoss())
+                .map(why -> new Choice(Engine.BUILTIN, why))
+                .orElseGet(() -> new Choice(Engine.DRBD, "the setting default-engine is drbd"));
+    }
+
+    public static Optional<String> againstDrbd(
+            List<String> members, Map<String, String> backing, Volume.Mode mode, Volume.LinkLoss onLinkLoss) {
+        if (mode != Volume.Mode.SYNCHRONOUS || onLinkLoss != Volume.LinkLoss.SOLO) {
+            return Optional.of("DRBD supports neither --mode async nor --on-link-loss block");
+        }
+        return members.stream()
+                .filter(member -> !backing.getOrDefault(member, "").startsWith("/dev/"))
+                .findFirst()
+                .map(member -> "DRBD needs block devices, and the backing on " + member + " is a file");
+    }
+}

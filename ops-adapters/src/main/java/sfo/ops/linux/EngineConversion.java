@@ -1,0 +1,89 @@
+package sfo.ops.linux;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.volume.drbd.DrbdMirror;
+import sfo.ops.volume.qemu.QemuMirror;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.Volume;
+
+/**
+ * Turns this appliance's side of a built-in mirror into a managed DRBD resource, once the definition says so. Until then the
+ * built-in mirror keeps running it, so the volume can be served at every point. Saving DRBD's record is the commit.
+ */
+record EngineConversion(String self, QemuMirror builtIn, DrbdMirror drbd) {
+    /** The volume as the built-in mirror has it, while this side is not converted. */
+    Optional<Volume> pending(String group, Volume volume) throws HostException {
+        return volume.managedDrbd().isEmpty() || drbd.isRecorded(group, volume.name())
+                ? Optional.empty()
+                : former(group, volume).map(MirrorRecord::volume);
+    }
+
+    private Optional<MirrorRecord> former(String group, Volume volume) throws HostException {
+        return builtIn.record(group, volume.name())
+                .filter(record -> record.volume().device(self).equals(volume.device(self)));
+    }
+
+    /** Only the last primary converts on its promotion. A failover stays as simple as it was. */
+    void beforePromotion(String group, Volume volume, Call call) throws HostException {
+        convertIf(
+                group,
+                volume,
+                call,
+                state -> state.role() == Role.IDLE
+                        && state.claim().appliance().equals(self)
+                        && Set.of(Sync.CLEAN, Sync.SOLO, Sync.LOST).contains(state.sync()));
+    }
+
+    void beforeReplication(String group, Volume volume, Call call) throws HostException {
+        convertIf(group, volume, call, state -> state.role() != Role.PRIMARY && state.sync() != Sync.FAILED);
+    }
+
+    private void convertIf(String group, Volume volume, Call call, Predicate<MirrorState> due) throws HostException {
+        Optional<Volume> pending = pending(group, volume);
+        if (pending.isPresent()) {
+            if (!due.test(builtIn.state(group, pending.get(), call))) {
+                return;
+            }
+            if (builtIn.record(group, volume.name()).orElseThrow().role() == Role.SECONDARY) {
+                builtIn.closeTarget(group, pending.get(), false, call);
+            }
+            Sync sync = builtIn.state(group, pending.get(), call).sync();
+            MirrorRecord last = builtIn.record(group, volume.name()).orElseThrow();
+            drbd.takeOver(
+                    last.of(volume)
+                            .linked("", "", Optional.empty())
+                            .after(Optional.empty())
+                            .was(Role.IDLE, sync, last.since(), last.boot()),
+                    call);
+        }
+        Optional<MirrorRecord> left = volume.managedDrbd().isPresent() ? former(group, volume) : Optional.empty();
+        if (left.isPresent()) {
+            builtIn.destroy(group, left.get().volume(), call); // This leaves a device as it is.
+        }
+    }
+
+    /** A standby converts by itself. */
+    List<Reason> findings(String group, Volume volume) throws HostException {
+        boolean served = pending(group, volume).isPresent()
+                && former(group, volume)
+                        .filter(record -> record.role() == Role.PRIMARY)
+                        .isPresent();
+        return Stream.of(volume)
+                .filter(any -> served)
+                .map(any -> ReasonCode.CONVERSION_UNFINISHED.warns(
+                        "volume " + volume.name() + " on " + self + " has not been converted to DRBD yet",
+                        "on the active appliance, run: sfo cdp convert " + group + "/" + volume.name()))
+                .toList();
+    }
+}

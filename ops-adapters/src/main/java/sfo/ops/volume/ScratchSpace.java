@@ -1,0 +1,30 @@
+package sfo.ops.volume;
+
+import java.io.File;
+import java.nio.file.Path;
+import sfo.ops.volume.fs.CreatedDirectories;
+
+/** A directory that receives saved blocks, and may share its file system with the journal and with replicas. */
+public record ScratchSpace(Path directory) {
+    /** Whether there is room to begin. */
+    public boolean isAmple() {
+        return hasMargins(2);
+    }
+
+    /** Whether the saved blocks must be given up. */
+    public boolean isExhausted() {
+        return !hasMargins(1);
+    }
+
+    private boolean hasMargins(int count) {
+        File store = CreatedDirectories.nearest(directory).toFile();
+        return store.getUsableSpace() >= count * Math.max(SplitBrainCopy.ROOM_LEFT, store.getTotalSpace() / 50);
+    }
+
+    /** What the status says of an inconsistent replica. */
+    public String describeOlderCopy(boolean exists) {
+        return exists
+                ? "its state from before the resync is kept"
+                : "no older state is kept" + (isAmple() ? "" : ": there is too little space in " + directory);
+    }
+}

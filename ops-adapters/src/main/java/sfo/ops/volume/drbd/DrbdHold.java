@@ -1,0 +1,172 @@
+package sfo.ops.volume.drbd;
+
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.volume.DeviceUsers;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordStamps;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Hold;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Volume;
+
+/**
+ * The write hold of a managed resource (ADR 0011). With {@code fencing resource-and-stonith}, the kernel freezes a primary
+ * that loses its replica, and only {@link #release} or a reconnect ends that. The setting is made on a connected primary
+ * only, because DRBD would refuse to promote a disconnected one. Call with the monitor of the {@link DrbdVolume} held.
+ */
+final class DrbdHold {
+    private static final Logger LOG = LoggerFactory.getLogger(DrbdHold.class);
+
+    private final DrbdVolume side;
+    /** Empty until the agent has said. */
+    private Optional<Boolean> wanted = Optional.empty();
+    /** The kernel's setting; empty until it has been read. */
+    private Optional<Boolean> armed = Optional.empty();
+
+    private boolean frozen;
+    private boolean unsupported;
+
+    DrbdHold(DrbdVolume side) {
+        this.side = side;
+    }
+
+    void want(boolean hold) {
+        wanted = Optional.of(hold);
+    }
+
+    private boolean isWanted() {
+        return wanted.orElse(isArmed());
+    }
+
+    boolean isArmed() {
+        return armed.orElse(false);
+    }
+
+    void onDown() {
+        armed = Optional.of(false);
+    }
+
+    /** Someone else may have changed the setting. */
+    void reread() {
+        armed = Optional.empty();
+    }
+
+    /** Arms a primary that has become synchronous. Returns whether it did, so that {@code now} is outdated. */
+    boolean follow(Volume volume, DrbdStatus now, Call call) throws HostException {
+        if (armed.isEmpty() && now.isDetached()) {
+            armed = wanted.map(hold -> hold && now.isPrimary()); // DRBD 8.4 keeps the setting with the disk.
+        } else if (armed.isEmpty()) {
+            armed = Optional.of(side.running(volume, call).fences());
+            side.publish(volume);
+        }
+        MirrorRecord record = side.file.need();
+        if (frozen && !now.frozen() && now.isConnected()) {
+            // The link came back by itself. A release that is on its way must not apply to it.
+            side.file.save(record.linked(RecordStamps.newSession(), "", record.target()));
+        }
+        frozen = now.frozen();
+        if (!now.isPrimary() || !now.isEqual() || record.role() != Role.PRIMARY || isArmed() || !isWanted()) {
+            return false;
+        }
+        arm(volume, call);
+        return true;
+    }
+
+    /** @param connected whether the replica is equal and connected */
+    void beforePromotion(Volume volume, DrbdStatus now, boolean connected, Call call) throws HostException {
+        follow(volume, now, call);
+        if (connected && isWanted()) {
+            arm(volume, call);
+        } else if (!now.isDetached()) {
+            set(volume, false, call);
+        }
+    }
+
+    private void arm(Volume volume, Call call) throws HostException {
+        if (!unsupported && !isArmed()) {
+            set(volume, true, call);
+            unsupported = !side.running(volume, call).fences();
+            if (unsupported) {
+                LOG.warn(
+                        "DRBD ignores the fencing option of {}, so it cannot hold writes", DrbdVolume.resource(volume));
+                set(volume, false, call);
+            }
+        }
+    }
+
+    private void set(Volume volume, boolean hold, Call call) throws HostException {
+        if (isArmed() != hold) {
+            armed = Optional.of(hold);
+            try {
+                side.publish(volume);
+                side.admin(
+                        volume,
+                        call,
+                        "--",
+                        "--fencing=" + (hold ? "resource-and-stonith" : "dont-care"),
+                        DrbdFiles.isVersion9() ? "net-options" : "disk-options");
+            } catch (HostException e) {
+                reread();
+                throw e;
+            }
+        }
+    }
+
+    /** Lets the frozen writes complete. The agents connect the resource again, under a new link. */
+    void release(String link, boolean discardable, Call call) throws HostException {
+        MirrorRecord record = side.file.need();
+        Volume volume = record.volume();
+        Optional<DrbdStatus> now = side.status(volume, call).filter(DrbdStatus::frozen);
+        if (now.isEmpty() || !record.session().equals(link)) {
+            return;
+        }
+        if (discardable && record.sync() == Sync.REPLICATING) {
+            side.discardable.set();
+        } else if (!side.discardable.isSet()) {
+            side.file.save(record.in(Sync.SOLO, RecordStamps.now()));
+        }
+        thaw(volume, now.get(), call);
+        side.file.save(side.file.need().linked("", "", Optional.empty()));
+        set(volume, false, call);
+    }
+
+    /** For a primary that nothing has open, so that no write is waiting. */
+    void thawUnused(Volume volume, DrbdStatus now, Call call) throws HostException {
+        if (DeviceUsers.of(DrbdMirror.managedDevice(volume)).isPresent()) {
+            throw new HostException("volume " + volume.name() + " is in use, and its writes wait for the replica vote");
+        }
+        if (side.file.need().sync() == Sync.REPLICATING) {
+            side.discardable.set(); // DRBD counts the thaw as a write.
+        }
+        thaw(volume, now, call);
+    }
+
+    void thaw(Volume volume, DrbdStatus now, Call call) throws HostException {
+        side.hangUp(volume, now, call);
+        side.admin(volume, call, "resume-io");
+        frozen = false;
+    }
+
+    /** @param differs whether a verification has found blocks that only a new link copies */
+    MirrorState describe(MirrorState state, Optional<DrbdStatus> now, boolean differs) {
+        if (unsupported) {
+            return state;
+        }
+        Hold steady = isWanted() ? Hold.ON : Hold.OFF;
+        // A primary without a usable disk cannot acknowledge a write that its replica lacks.
+        if (now.filter(status -> status.isPrimary() && status.isConsistent()).isEmpty()) {
+            return state.withHold(
+                    state.role() == Role.PRIMARY && !side.detached.isSet() && isWanted() ? Hold.STALE : steady);
+        }
+        if (state.sync() == Sync.BLOCKED) {
+            return state.withHold(Hold.WAITING);
+        }
+        boolean asWanted = isArmed() == isWanted() && (state.sync() == Sync.REPLICATING || !isWanted());
+        return state.withHold(asWanted && !differs ? steady : Hold.STALE);
+    }
+}

@@ -1,0 +1,250 @@
+package sfo.ops.volume.drbd;
+
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.api.Lack;
+import sfo.ops.exec.Exec;
+import sfo.ops.exec.Tools;
+import sfo.ops.server.RunFiles;
+
+/**
+ * The device-mapper device between a managed resource and its disk. It maps the whole disk one to one, so it stores
+ * nothing, and a resource works the same without it. It exists so that a snapshot can be inserted while DRBD runs.
+ * Call with the monitor of the {@link DrbdVolume} held.
+ */
+record DrbdLayer(Exec exec, String name, Path disk) {
+    private static final int SECTOR = 512;
+    private static final int CHUNK_SECTORS = 256;
+    private static final Pattern MERGE = Pattern.compile(" snapshot-merge (\\d+)/\\d+ (\\d+)");
+    /** One process, so that the death of the agent cannot leave the layer suspended. */
+    private static final String WHILE_SUSPENDED = """
+            layer=$1; shift
+            dmsetup --noudevrules --nolockfs suspend "$layer" && dmsetup --noudevrules "$@"
+            status=$?
+            dmsetup --noudevrules resume "$layer" && exit $status
+            """;
+
+    enum Use {
+        DRILL,
+        IMAGE,
+        /** Includes DRBD's metadata, and can be written back. */
+        OLDER
+    }
+
+    static List<Lack> lacks() {
+        return Tools.lacks(Map.of("dmsetup", "dmsetup"), false, "dm-snapshot");
+    }
+
+    /** Empty while the layer does not exist. */
+    Optional<Path> device() throws HostException {
+        return find(name);
+    }
+
+    Optional<Path> snapshot(Use use) throws HostException {
+        return find(nameOf(use));
+    }
+
+    private String nameOf(Use use) {
+        return name + "-" + use.name().toLowerCase(Locale.ROOT);
+    }
+
+    /** The links in /dev/mapper need udev. */
+    private static Optional<Path> find(String mapping) throws HostException {
+        try (DirectoryStream<Path> all = Files.newDirectoryStream(Path.of("/sys/block"), "dm-*")) {
+            for (Path entry : all) {
+                if (DrbdFiles.read(entry.resolve("dm/name")).map(String::strip).equals(Optional.of(mapping))) {
+                    return Optional.of(Path.of("/dev").resolve(entry.getFileName()));
+                }
+            }
+            return Optional.empty();
+        } catch (IOException e) {
+            throw new HostException("cannot list /sys/block: " + e.getMessage(), e);
+        }
+    }
+
+    /** Does nothing on a host without device-mapper snapshots. DRBD must not have the disk open. */
+    void create(Call call) throws HostException {
+        if (device().isEmpty() && lacks().isEmpty()) {
+            exec.run(call, "modprobe", "dm-snapshot"); // dmsetup reports what is missing
+            dm(call, "create", name, "--table", table(sectors(disk), false));
+        }
+    }
+
+    /** Extends the layer to a disk that has been enlarged. */
+    void fit(Call call) throws HostException {
+        Optional<Path> device = device();
+        if (device.isPresent() && sectors(device.get()) < sectors(disk)) {
+            swap(table(sectors(disk), !snapshots().isEmpty()), call);
+        }
+    }
+
+    /** Ends a suspension that a killed command has left. */
+    void resume(Call call) throws HostException {
+        if (device().isPresent()) {
+            dm(call, "resume", name);
+        }
+    }
+
+    void remove(Call call) throws HostException {
+        for (Use use : snapshots()) {
+            drop(use, call);
+        }
+        if (device().isPresent()) {
+            dm(call, "remove", "--retry", name);
+        }
+    }
+
+    /**
+     * Takes a writable snapshot of the disk's first {@code bytes}, and returns its device.
+     *
+     * @param store a sparse file for the changed blocks, which is created
+     */
+    Path take(Use use, long bytes, Path store, Call call) throws HostException {
+        long sectors = sectors(required());
+        drop(use, call);
+        createStore(store, bytes);
+        String loop = attach(store, call);
+        try {
+            String table = "0 " + bytes / SECTOR + " snapshot " + disk + " " + loop + (use == Use.OLDER ? " P " : " N ")
+                    + CHUNK_SECTORS;
+            dm(call, "create", "--notable", nameOf(use));
+            dm(call, "load", nameOf(use), "--table", table);
+            dm(call, "load", name, "--table", table(sectors, true));
+            whileSuspended(call, "resume", nameOf(use));
+        } finally {
+            exec.need(call, "losetup", "--detach", loop); // takes effect when the snapshot is removed
+        }
+        return snapshot(use).orElseThrow(() -> new HostException("the snapshot " + nameOf(use) + " has vanished"));
+    }
+
+    /** False if it does not exist, or if its store has failed. */
+    boolean isUsable(Use use, Call call) throws HostException {
+        return snapshot(use).isPresent() && dm(call, "status", nameOf(use)).matches("(?s).* snapshot \\d+/.*");
+    }
+
+    void drop(Use use, Call call) throws HostException {
+        if (snapshot(use).isPresent()) {
+            dm(
+                    call,
+                    "load",
+                    name,
+                    "--table",
+                    table(sectors(required()), snapshots().size() > 1));
+            whileSuspended(call, "remove", "--retry", nameOf(use));
+        }
+    }
+
+    /** Writes the store of an {@link Use#OLDER} snapshot back. DRBD must be down. Repeating this finishes it. */
+    void merge(Path store, Call call) throws HostException {
+        drop(Use.OLDER, call);
+        long sectors = sectors(required());
+        if (!dm(call, "status", name).contains(" snapshot-merge ")) {
+            String loop = attach(store, call);
+            try {
+                swap("0 " + sectors + " snapshot-merge " + disk + " " + loop + " P " + CHUNK_SECTORS, call);
+            } finally {
+                exec.need(call, "losetup", "--detach", loop);
+            }
+        }
+        while (!isMerged(call)) {
+            call.check("writing " + store + " back to " + disk);
+            RunFiles.pause(Duration.ofMillis(100));
+        }
+        swap(table(sectors, false), call);
+    }
+
+    private boolean isMerged(Call call) throws HostException {
+        String status = dm(call, "status", name);
+        Matcher used = MERGE.matcher(status);
+        if (!used.find()) {
+            throw new HostException("cannot restore the older state of " + disk + ": " + status.strip());
+        }
+        return used.group(1).equals(used.group(2));
+    }
+
+    Path required() throws HostException {
+        Optional<Path> device = device();
+        if (device.isPresent()) {
+            return device.get();
+        }
+        throw new HostException("cannot take a snapshot of " + disk + ": "
+                + lacks().stream()
+                        .map(lack -> "this appliance lacks " + lack.what() + " (" + lack.mend() + "); ")
+                        .collect(Collectors.joining())
+                + "the DRBD resource was started without its device-mapper layer. Reboot this appliance to add it");
+    }
+
+    private List<Use> snapshots() throws HostException {
+        List<Use> found = new ArrayList<>();
+        for (Use use : Use.values()) {
+            snapshot(use).ifPresent(device -> found.add(use));
+        }
+        return found;
+    }
+
+    /** An origin passes no discards on, so the layer is one only while it has snapshots. */
+    private String table(long sectors, boolean origin) {
+        return "0 " + sectors + (origin ? " snapshot-origin " + disk : " linear " + disk + " 0");
+    }
+
+    private void swap(String table, Call call) throws HostException {
+        dm(call, "load", name, "--table", table);
+        dm(call, "--nolockfs", "resume", name);
+    }
+
+    private void whileSuspended(Call call, String... arguments) throws HostException {
+        List<String> argv = new ArrayList<>(List.of("sh", "-c", WHILE_SUSPENDED, "sh", name));
+        argv.addAll(List.of(arguments));
+        exec.need(call, argv, "");
+    }
+
+    /** udev must not see the file system here, because it has the UUID of the volume. */
+    private String dm(Call call, String... arguments) throws HostException {
+        List<String> argv = new ArrayList<>(List.of("dmsetup", "--noudevrules"));
+        argv.addAll(List.of(arguments));
+        return exec.need(call, argv, "");
+    }
+
+    /** Not every file system supports direct I/O. */
+    private String attach(Path store, Call call) throws HostException {
+        Exec.Output direct = exec.run(call, "losetup", "--find", "--show", "--direct-io=on", store.toString());
+        return (direct.ok() ? direct.out() : exec.need(call, "losetup", "--find", "--show", store.toString())).strip();
+    }
+
+    /** It has room for every chunk, and for their index. */
+    private static void createStore(Path store, long bytes) throws HostException {
+        try {
+            Files.createDirectories(store.resolveSibling(""));
+            Files.deleteIfExists(store);
+            Files.createFile(store, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+            try (RandomAccessFile file = new RandomAccessFile(store.toFile(), "rw")) {
+                file.setLength(((bytes + bytes / 1024) >> 20 << 20) + (4 << 20));
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot create " + store + ": " + e.getMessage(), e);
+        }
+    }
+
+    long bytes() throws HostException {
+        return sectors(required()) * SECTOR;
+    }
+
+    private static long sectors(Path device) throws HostException {
+        return DrbdProvisioning.size(device) / SECTOR;
+    }
+}

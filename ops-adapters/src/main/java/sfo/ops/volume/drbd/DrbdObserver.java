@@ -1,0 +1,150 @@
+package sfo.ops.volume.drbd;
+
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordStamps;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.OtherCopies;
+import sfo.protocol.model.Volume;
+
+/**
+ * Reads the kernel's state of one resource, and brings the record, the write hold and the older copy in line with it. Call
+ * with the monitor of the {@link DrbdVolume} held.
+ */
+record DrbdObserver(DrbdVolume side) {
+    private static final Logger LOG = LoggerFactory.getLogger(DrbdObserver.class);
+
+    MirrorState examine(Call call) throws HostException {
+        Volume volume = side.file.need().volume();
+        boolean managed = side.backing(volume).isPresent();
+        Optional<DrbdStatus> now = side.status(volume, call);
+        if (managed && now.isPresent() && adjust(volume, now.get(), call)) {
+            now = side.status(volume, call);
+        }
+        if (now.isPresent()) {
+            noteDisk(now.get());
+        }
+        MirrorRecord record = side.file.need();
+        Optional<String> unusable = managed ? unusable(record, now, call) : Optional.empty();
+        MirrorState is = unusable.isPresent()
+                ? record.state(
+                        record.role() == Role.PRIMARY ? Role.IDLE : record.role(), Sync.FAILED, 0, unusable.get())
+                : side.state(record, now, call);
+        record(record, is, call);
+        record = side.file.need();
+        if (managed && now.isPresent()) {
+            side.older(volume).follow(record, now.get(), call);
+        }
+        return described(
+                record.state(is.role(), is.sync(), is.bytesBehind(), is.detail())
+                        .withResync(is.resync()),
+                now,
+                call);
+    }
+
+    /** Returns whether the kernel's state may have changed. */
+    private boolean adjust(Volume volume, DrbdStatus now, Call call) throws HostException {
+        side.interrupted |= !now.isEqual();
+        if (now.isVerifying()) {
+            side.mayHaveVerified = true;
+        } else if (side.mayHaveVerified && !side.verifying) {
+            side.mayHaveVerified = false;
+            if (!now.isStandAlone()) {
+                side.adminReplica(volume, call, "--", "--verify-alg=", "net-options");
+            }
+        }
+        boolean uninvited = side.link.isUninvited(volume, now);
+        if (uninvited) {
+            side.hangUp(volume, now, call);
+        }
+        return side.hold.follow(volume, now, call) || uninvited;
+    }
+
+    /** A disk that has failed may be unable to store that it is behind, and look current after a reboot. */
+    private void noteDisk(DrbdStatus now) throws HostException {
+        MirrorRecord record = side.file.need();
+        if (now.isEqual()) {
+            side.detached.clear();
+            side.discardable.clear();
+        } else if (now.isPrimary() && now.peerHasEveryWrite()) {
+            side.detached.set();
+        } else if (now.isDetached() && record.role() == Role.SECONDARY && record.sync() == Sync.REPLICATING) {
+            side.file.save(record.in(Sync.OUTDATED, RecordStamps.now()));
+        } else if (now.isInconsistent() && !now.isPrimary()) {
+            side.detached.clear(); // DRBD knows now.
+        }
+    }
+
+    /** Why the disk of a side that is not in use cannot be served. Writes of its own must still be reported. */
+    private Optional<String> unusable(MirrorRecord record, Optional<DrbdStatus> now, Call call) {
+        if (now.filter(status -> status.isPrimary() || status.isDetached()).isPresent()) {
+            return Optional.empty();
+        }
+        if (side.detached.isSet()) {
+            return Optional.of(DrbdPrimary.missedWrites(side));
+        }
+        try {
+            if (now.isEmpty() && record.sync() != Sync.SOLO) {
+                side.disk.requireSame(record.volume(), call);
+            }
+            return Optional.empty();
+        } catch (HostException e) {
+            return Optional.of(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void record(MirrorRecord record, MirrorState is, Call call) throws HostException {
+        if (is.sync() == Sync.REPLICATING) {
+            side.file.alive(RecordStamps.now());
+        }
+        boolean holdsVolume = is.sync() == Sync.REPLICATING || (is.role() == Role.PRIMARY && is.sync() != Sync.FAILED);
+        if (holdsVolume && !side.detached.isSet()) {
+            try {
+                side.disk.learn(record.volume(), call);
+            } catch (HostException e) {
+                // The state must still be recorded. The next probe tries again.
+                LOG.warn("Cannot record the disk identity of {}/{}: {}", is.group(), is.volume(), e.getMessage());
+            }
+        }
+        boolean ended = record.role() == Role.PRIMARY && is.role() != Role.PRIMARY;
+        boolean acknowledgesNothing =
+                is.sync() == Sync.BLOCKED || (is.role() == Role.PRIMARY && side.discardable.isSet());
+        if (ended || acknowledgesNothing || is.sync() == Sync.FAILED || is.sync() == record.sync()) {
+            return;
+        }
+        boolean stillBehind = (is.sync() == Sync.SYNCING && record.sync() == Sync.SOLO)
+                || (is.sync() == Sync.INCONSISTENT
+                        && List.of(Sync.LOST, Sync.OUTDATED).contains(record.sync()));
+        side.file.save(
+                is.sync() == Sync.LOST
+                        ? record.was(is.role(), Sync.LOST, side.file.lastAlive(record), record.boot())
+                        : record.as(is.role(), is.sync(), stillBehind ? record.since() : RecordStamps.now()));
+    }
+
+    private MirrorState described(MirrorState is, Optional<DrbdStatus> now, Call call) throws HostException {
+        MirrorRecord record = side.file.need();
+        boolean peerComplete = is.sync() == Sync.FAILED
+                && (side.detached.isSet() || (record.role() == Role.IDLE && record.sync() == Sync.CLEAN));
+        MirrorState state = is.withCopies(new OtherCopies(peerComplete, false, List.of()));
+        if (side.backing(record.volume()).isEmpty()) {
+            return state;
+        }
+        if (state.sync() == Sync.INCONSISTENT && !record.claim().isNone()) {
+            DrbdOlderCopy older = side.older(record.volume());
+            boolean exists = older.exists(call);
+            state = state.explainedToo(older.space().describeOlderCopy(exists))
+                    .withCopies(new OtherCopies(false, exists, List.of()));
+        }
+        boolean differs = !side.verifying
+                && now.filter(status -> status.isEqual() && !status.isVerifying() && status.outOfSync() > 0)
+                        .isPresent();
+        return side.hold.describe(state, now, differs);
+    }
+}

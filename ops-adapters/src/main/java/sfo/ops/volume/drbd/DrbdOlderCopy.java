@@ -1,0 +1,131 @@
+package sfo.ops.volume.drbd;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Durable;
+import sfo.ops.volume.ScratchSpace;
+import sfo.ops.volume.drbd.DrbdLayer.Use;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Volume;
+
+/**
+ * Lets a managed replica return to its last consistent state while a resync overwrites it. DRBD reconnects by itself, so
+ * the snapshot is taken as soon as the link is lost; it takes no space until a resync starts. A reboot ends it. Call
+ * with the monitor of the {@link DrbdVolume} held.
+ */
+record DrbdOlderCopy(DrbdVolume side, Volume volume, DrbdLayer layer) {
+    private static final Logger LOG = LoggerFactory.getLogger(DrbdOlderCopy.class);
+    private static final Duration RESTORE_LIMIT = Duration.ofHours(12);
+
+    private Path saving() {
+        return side.file.sibling("older");
+    }
+
+    /** The store, from the start of a restore to its end. The disk is a mixture of both states meanwhile. */
+    private Path restoring() {
+        return side.file.sibling("older-restoring");
+    }
+
+    ScratchSpace space() {
+        return new ScratchSpace(saving());
+    }
+
+    boolean isRestoring() {
+        return Files.exists(restoring());
+    }
+
+    boolean exists(Call call) throws HostException {
+        return isRestoring() || layer.isUsable(Use.OLDER, call);
+    }
+
+    /** Takes or drops the snapshot, as the state requires. A failure does not stop a resync, which restores redundancy. */
+    void follow(MirrorRecord record, DrbdStatus now, Call call) {
+        try {
+            if (now.isPrimary() || now.isEqual() || now.hasEveryWrite() || now.isDetached()) {
+                drop(call);
+            } else if (record.role() == Role.SECONDARY && record.sync() != Sync.NEW && record.sync() != Sync.SOLO) {
+                begin(now, call);
+            }
+        } catch (HostException e) {
+            LOG.warn("Cannot keep an older state of {}/{}: {}", record.group(), volume.name(), e.getMessage());
+        }
+    }
+
+    private void begin(DrbdStatus now, Call call) throws HostException {
+        if (isAtRest(now)
+                && layer.device().isPresent()
+                && layer.snapshot(Use.OLDER).isEmpty()
+                && space().isAmple()) {
+            boolean consistent = false;
+            try {
+                layer.take(Use.OLDER, layer.bytes(), saving(), call);
+                consistent = side.status(volume, call)
+                        .filter(DrbdOlderCopy::isAtRest)
+                        .isPresent();
+            } finally {
+                if (!consistent) {
+                    drop(call);
+                }
+            }
+        }
+    }
+
+    private static boolean isAtRest(DrbdStatus now) {
+        return !now.isConnected() && now.isConsistent();
+    }
+
+    /** Gives the copy up before it takes the space that the journal needs. */
+    boolean dropIfShortOfSpace(Call call) throws HostException {
+        boolean drops = Files.exists(saving()) && space().isExhausted();
+        if (drops) {
+            LOG.warn("Giving up the older state of {}: the disk of {} is nearly full", volume.name(), saving());
+            drop(call);
+        }
+        return drops;
+    }
+
+    void drop(Call call) throws HostException {
+        if (Files.exists(saving())) {
+            layer.drop(Use.OLDER, call);
+            DrbdFiles.delete(saving());
+        }
+    }
+
+    /** Also ends an interrupted restore, for a disk that is about to be overwritten. */
+    void forget(Call call) throws HostException {
+        drop(call);
+        DrbdFiles.delete(restoring());
+    }
+
+    /** Writes the saved blocks back, with DRBD's metadata, and leaves the resource down. Can be repeated after a crash. */
+    void restore(Call call) throws HostException {
+        Call patient = Call.of(call.tag(), RESTORE_LIMIT);
+        if (!isRestoring()) {
+            side.admin(volume, call, "down");
+            if (!exists(call)) {
+                return;
+            }
+            try {
+                Durable.sync(saving());
+                Files.move(saving(), restoring(), StandardCopyOption.ATOMIC_MOVE);
+                Durable.sync(restoring().resolveSibling(""));
+            } catch (IOException e) {
+                throw new HostException("cannot close the older state of volume " + volume.name() + ": " + e, e);
+            }
+        }
+        layer.create(patient);
+        layer.merge(restoring(), patient);
+        MirrorRecord record = side.file.need();
+        side.file.save(record.was(record.role(), Sync.OUTDATED, record.since(), record.boot()));
+        DrbdFiles.delete(restoring());
+    }
+}

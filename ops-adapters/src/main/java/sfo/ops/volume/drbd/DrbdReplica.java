@@ -1,0 +1,83 @@
+package sfo.ops.volume.drbd;
+
+import java.util.Optional;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.SplitBrainCopy;
+import sfo.ops.volume.state.Claims;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordStamps;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Volume;
+
+/** Prepares a DRBD resource for the writes of a primary. Call with the monitor of the {@link DrbdVolume} held. */
+record DrbdReplica(Exec exec, DrbdVolume side, Volume volume) {
+    /** See {@code Mirror.openTarget}. Returns the name of the session. */
+    String open(Claim claim, Call call) throws HostException {
+        DrbdStatus now = side.up(volume, call);
+        MirrorRecord record = side.file.need();
+        if (now.isPrimary()) {
+            throw new HostException("volume " + volume.name() + " is primary on this appliance under claim "
+                    + record.claim().tag() + " and cannot accept writes from another primary; release it first");
+        }
+        Claims.refuseStale(record, claim);
+        if (now.isDetached() && volume.managedDrbd().isPresent()) {
+            now = side.reattach(volume, call);
+        }
+        if (!now.isConnected() && !now.isInconsistent()) {
+            side.disk.requireSame(volume, call);
+        }
+        boolean refused = side.link.wasRefused(now, claim);
+        side.link.pairWith(volume, claim.appliance(), call);
+        boolean alone = !now.isConnected() && !side.isDiscarding(now) && side.wroteAlone(volume, call);
+        boolean discardable = side.discardable.isSet();
+        if (alone && !discardable && record.role() == Role.SECONDARY && record.sync() == Sync.LOST) {
+            // Only a primary without a disk leaves its replica ahead. Overwriting that needs an operator's consent.
+            side.file.save(record.as(Role.IDLE, Sync.SOLO, record.since()));
+            throw new HostException(
+                    "the replica of volume " + volume.name() + " has writes that the primary's disk has missed");
+        }
+        boolean diverged = alone && !discardable && (record.sync() == Sync.SOLO || record.role() == Role.PRIMARY);
+        if (diverged) {
+            keep(record, call);
+        }
+        MirrorRecord next = opened(record, claim);
+        if (!diverged && volume.managedDrbd().isPresent()) {
+            side.older(volume).follow(next, now, call);
+        }
+        if (alone && discardable && !refused) {
+            side.discardOwnWrites(volume, now, call);
+        } else if (alone || (refused && DrbdLink.hasSpares(volume))) {
+            side.giveUp(volume, call); // Whoever asks was allowed to, and a spare's history may be unknown to it.
+        }
+        side.file.save(next);
+        side.connect(volume, call);
+        side.link.onInvited(claim);
+        return next.session();
+    }
+
+    private MirrorRecord opened(MirrorRecord record, Claim claim) {
+        boolean same = record.role() == Role.SECONDARY
+                && record.claim().equals(claim)
+                && !record.session().isEmpty();
+        return record.of(volume)
+                .under(claim)
+                .after(Optional.empty())
+                .linked(same ? record.session() : RecordStamps.newSession(), "", Optional.empty())
+                .as(Role.SECONDARY, record.role() == Role.PRIMARY ? Sync.LOST : record.sync(), record.since());
+    }
+
+    /** Saves what clients wrote here alone as a split-brain copy. */
+    private void keep(MirrorRecord record, Call call) throws HostException {
+        SplitBrainCopy kept = side.kept;
+        if (kept == null || kept.failed() || !kept.isOf(record)) {
+            kept = SplitBrainCopy.begin(exec, side.below(record.volume(), call), side.folder(), record, call);
+            side.kept = kept;
+        }
+        kept.need(call);
+        side.kept = null;
+    }
+}

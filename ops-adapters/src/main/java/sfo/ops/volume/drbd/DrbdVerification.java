@@ -1,0 +1,67 @@
+package sfo.ops.volume.drbd;
+
+import java.time.Duration;
+import java.util.Optional;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.server.RunFiles;
+import sfo.ops.volume.Comparison;
+import sfo.protocol.model.Volume;
+
+/**
+ * DRBD's online verify. It marks the blocks that differ, and the next link copies them. The checksum algorithm is set only
+ * meanwhile, because DRBD refuses to connect to a peer whose resource file names another one, or none.
+ */
+record DrbdVerification(DrbdVolume side, Volume volume) implements Comparison.OnlineVerification {
+    private static final Duration COMMAND = Duration.ofSeconds(30);
+    private static final Duration POLL = Duration.ofSeconds(1);
+
+    @Override
+    public long run(Comparison.Guard guard) throws HostException {
+        try {
+            String link = start();
+            DrbdStatus now;
+            do {
+                RunFiles.pause(POLL);
+                guard.check();
+                now = status(link);
+            } while (now.isVerifying());
+            return now.outOfSync();
+        } finally {
+            end();
+        }
+    }
+
+    private String start() throws HostException {
+        synchronized (side) {
+            Call call = Call.within(COMMAND);
+            String link = side.file.need().session();
+            side.verifying = true;
+            side.interrupted = false;
+            if (!status(link).isVerifying()) {
+                side.admin(volume, call, "--", "--verify-alg=sha256", "net-options");
+                side.admin(volume, call, "--", "--start=0", "verify");
+            }
+            return link;
+        }
+    }
+
+    private DrbdStatus status(String link) throws HostException {
+        synchronized (side) {
+            boolean same = side.file.need().session().equals(link) && !side.interrupted;
+            return side.status(volume, Call.within(COMMAND))
+                    .filter(now -> same && now.isPrimary() && now.isEqual())
+                    .orElseThrow(() -> new HostException("the mirror of volume " + volume.name()
+                            + " was interrupted while the replicas were being compared; see: sfo cdp show "
+                            + volume.name()));
+        }
+    }
+
+    private void end() {
+        synchronized (side) {
+            side.verifying = false;
+            side.mayHaveVerified = true;
+            side.looked = Optional.empty(); // The watcher reports the differences, and removes the algorithm.
+        }
+    }
+}

@@ -1,0 +1,50 @@
+package sfo.ops.volume.qemu;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.Backing;
+import sfo.ops.volume.SnapshotImages;
+
+/** Clones the backing file where its file system can, and otherwise copies the volume through the storage daemon. */
+record QemuImageSource(Exec exec, QemuVolume side, Backing backing) implements SnapshotImages.Source {
+    @Override
+    public void copyTo(Backing image, Call call) throws HostException {
+        if (!cloned(image.path(), call)) {
+            copy(image, call);
+        }
+    }
+
+    private boolean cloned(Path unfinished, Call call) throws HostException {
+        List<String> clone = List.of("cp", "--reflink=always", backing.path().toString(), unfinished.toString());
+        return !backing.isDevice()
+                && side.frozen.during(call, () -> exec.run(call, clone, "").ok());
+    }
+
+    private void copy(Backing image, Call call) throws HostException {
+        Path unfinished = image.path();
+        image.make();
+        side.frozen.during(call, () -> {
+            side.core.holdInstant(backing, image, call);
+            return image;
+        });
+        // the daemon writes there too, the same bytes; one request at a time, since QEMU 7.2 may abort at two that
+        // overlap
+        List<String> argv = new ArrayList<>(List.of("qemu-img", "convert", "-n", "--target-is-zero", "-m", "1"));
+        argv.addAll(List.of("-f", "raw", "-O", "raw", "-t", image.isWrittenDirectly() ? "none" : "writeback"));
+        argv.addAll(
+                List.of("nbd+unix:///" + CoreDaemon.INSTANT + "?socket=" + side.front.socket(), unfinished.toString()));
+        exec.tell(call, argv.toArray(String[]::new));
+        side.core.dropInstant(call);
+    }
+
+    @Override
+    public void abandon(Call call) throws HostException {
+        if (side.coreDaemon.running()) {
+            side.core.dropInstant(call);
+        }
+    }
+}

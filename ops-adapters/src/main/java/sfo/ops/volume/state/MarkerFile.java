@@ -1,0 +1,40 @@
+package sfo.ops.volume.state;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Durable;
+
+/**
+ * A durable flag beside a mirror record.
+ *
+ * @param meaning a sentence for whoever finds the file
+ */
+public record MarkerFile(Path file, String meaning) {
+    /** Also true if that cannot be determined. */
+    public boolean isSet() {
+        return !Files.notExists(file);
+    }
+
+    public void set() throws HostException {
+        try {
+            if (!Files.exists(file)) {
+                Durable.write(file, (meaning + "\n").getBytes(StandardCharsets.UTF_8));
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot write " + file + ": " + e.getMessage(), e);
+        }
+    }
+
+    public void clear() throws HostException {
+        try {
+            if (isSet()) {
+                Durable.delete(file);
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot remove " + file + ": " + e.getMessage(), e);
+        }
+    }
+}
