@@ -1,105 +1,122 @@
 package sfo.it.vm;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import sfo.agent.lab.Lab;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import sfo.it.vm.VmTestbed.Scenario;
 
-/** Compares the write speed of three mirrors in the same guests, each below ext4 on a partition of one disk. */
-final class SpeedStory extends VmStory {
+/**
+ * Compares the write speed of three mirrors in the same guests, each below ext4 on a part of one disk. The managed volumes
+ * are in a group with automatic failover, so they hold writes for the vote.
+ */
+final class SpeedStory extends EngineStory {
     static final int DISK_MEBIBYTES = 400;
-    private static final int RUNS = 5;
+    private static final int ROUNDS = 24;
+    /** The built-in mirror is far enough from the others for fewer rounds. */
+    private static final int BUILTIN_ROUNDS = 4;
+
+    private static final String MANUAL = "manual";
     /** DRBD configured by hand, managed DRBD, and the built-in mirror through the kernel's NBD client. */
-    private static final List<String> VOLUMES = List.of("manual", "managed", "builtin");
+    private static final List<String> VOLUMES = List.of(MANUAL, "managed", "builtin");
 
     private static final Map<String, String> JOBS = new TreeMap<>(Map.of(
             "1m-depth4", "--rw=write --bs=1M --iodepth=4 --fsync=16 --ioengine=libaio",
             "4k-depth16", "--rw=randwrite --bs=4k --iodepth=16 --ioengine=libaio",
             "4k-flushed", "--rw=randwrite --bs=4k --fsync=1 --ioengine=psync"));
 
-    /** @param ratio of the median to that of DRBD configured by hand */
-    record Result(String job, String volume, List<Long> kibPerSecond, long median, double ratio) {}
+    /**
+     * @param ratio the geometric mean of each round's ratio to DRBD configured by hand
+     * @param low two standard errors below it
+     */
+    record Result(
+            String job, String volume, List<Long> kibPerSecond, long median, double ratio, double low, double high) {}
 
     SpeedStory(VmLab lab) {
-        super(lab, Scenario.speed);
+        super(lab, Scenario.speed, 128, 128, 128);
     }
 
-    @Override
-    void connectDrbd() throws IOException {
-        for (String appliance : Lab.APPLIANCES) {
-            lab.must(appliance, """
-                    for n in 1 2 3; do addpart /dev/ubdb $n $(((n - 1) * 262144 + 2048)) 262144; done
-                    sed -i s,/dev/ubdb,/dev/ubdb1, /etc/drbd.conf
-                    echo 'include "drbd.d/*.res";' >>/etc/drbd.conf
-                    """);
+    private void createVolumes() throws IOException {
+        lab.configure("kernel-nbd = false", "kernel-nbd = true", members());
+        withDummyFences();
+        createGroup("");
+        for (String member : members()) {
+            lab.must(member, "sed -i s,/dev/loop7,/dev/mapper/disk0, /etc/drbd.conf");
         }
-        super.connectDrbd();
-    }
-
-    @Override
-    void define() throws IOException {
-        onA("cdp create demo/manual --size 127M --drbd " + VmLab.RESOURCE);
-        onA("cdp create demo/managed --engine drbd --backing a=/dev/ubdb2 --backing b=/dev/ubdb2");
-        onA("cdp create demo/builtin --size 127M --backing a=/dev/ubdb3 --backing b=/dev/ubdb3");
+        lab.connectDrbd();
+        lab.must(
+                "a",
+                "drbdadm primary r0; mkfs.ext4 -q -E lazy_itable_init=0,lazy_journal_init=0 /dev/drbd0; mount --mkdir -o noatime /dev/drbd0 /srv/sfo/demo/manual");
+        onA("cdp create demo/managed --engine drbd" + on(1));
+        onA("cdp create demo/builtin --engine builtin --size 127M" + on(2));
+        onA("group set demo --auto-failover on");
+        awaitVote("a", "b");
+        Hands.expect(lab.must("a", "findmnt -no SOURCE /srv/sfo/demo/builtin"), "/dev/nbd");
+        Hands.expect(lab.must("a", "drbdsetup show sfo-demo.managed"), "resource-and-stonith");
     }
 
     List<Result> measure() throws IOException {
-        for (String appliance : Lab.APPLIANCES) {
-            Path settings = lab.folder().resolve(appliance).resolve("sfo.conf");
-            Files.writeString(settings, Files.readString(settings).replace("kernel-nbd = false", "kernel-nbd = true"));
-        }
-        serve();
-        Hands.expect(lab.must("a", "findmnt -no SOURCE /srv/sfo/demo/builtin"), "/dev/nbd");
+        createVolumes();
         for (String volume : VOLUMES) {
-            fio(volume, "--rw=write --bs=1M --end_fsync=1");
+            fio("--rw=write --bs=1M --end_fsync=1", List.of(volume));
         }
-        sfo.awaitDone("a", LIMIT, "move", Lab.GROUP, "--dry-run");
-        Map<String, List<Long>> runs = new HashMap<>();
-        for (int run = 0; run < RUNS; run++) {
-            for (Map.Entry<String, String> job : JOBS.entrySet()) {
-                for (int turn = 0; turn < VOLUMES.size(); turn++) {
-                    String volume = VOLUMES.get((turn + run) % VOLUMES.size());
-                    runs.computeIfAbsent(job.getKey() + volume, key -> new ArrayList<>())
-                            .add(fio(volume, job.getValue() + " --time_based --runtime=2"));
-                }
+        List<Result> results = new ArrayList<>();
+        for (Map.Entry<String, String> job : JOBS.entrySet()) {
+            List<String> turns = new ArrayList<>();
+            for (int round = 0; round < ROUNDS; round++) {
+                List<String> volumes = new ArrayList<>(VOLUMES.subList(0, round < BUILTIN_ROUNDS ? 3 : 2));
+                Collections.rotate(volumes, round);
+                turns.addAll(volumes);
             }
+            List<Long> rates = fio(job.getValue() + " --time_based --runtime=1", turns);
+            Function<String, List<Long>> of = volume -> IntStream.range(0, turns.size())
+                    .filter(turn -> turns.get(turn).equals(volume))
+                    .mapToObj(rates::get)
+                    .toList();
+            VOLUMES.forEach(volume -> results.add(result(job.getKey(), volume, of.apply(volume), of.apply(MANUAL))));
         }
         // A mirror that lost its replica would have been measured without it.
-        sfo.must("a", "move", Lab.GROUP, "--dry-run");
-        List<Result> results = new ArrayList<>();
-        for (String job : JOBS.keySet()) {
-            long reference = median(runs.getOrDefault(job + VOLUMES.get(0), List.of()));
-            for (String volume : VOLUMES) {
-                List<Long> rates = runs.getOrDefault(job + volume, List.of());
-                Result result = new Result(job, volume, rates, median(rates), (double) median(rates) / reference);
-                System.out.printf(
-                        "%-11s %-8s %8d KiB/s %5.2f %s%n", job, volume, result.median(), result.ratio(), rates);
-                results.add(result);
-            }
-        }
+        lab.must("a", "test -z \"$(dmesg | grep 'conn( Connected -> [^VWS]')\"");
+        must("a", "move demo --dry-run");
         return results;
     }
 
-    private static long median(List<Long> rates) {
-        return rates.stream().sorted().toList().get(rates.size() / 2);
+    private static Result result(String job, String volume, List<Long> rates, List<Long> reference) {
+        double[] logs = IntStream.range(0, rates.size())
+                .mapToDouble(round -> Math.log((double) rates.get(round) / reference.get(round)))
+                .toArray();
+        double mean = Arrays.stream(logs).average().orElseThrow();
+        double error = Math.sqrt(
+                Arrays.stream(logs).map(it -> (it - mean) * (it - mean)).sum() / (logs.length - 1) / logs.length);
+        long median = rates.stream().sorted().toList().get(rates.size() / 2);
+        Result result = new Result(
+                job, volume, rates, median, Math.exp(mean), Math.exp(mean - 2 * error), Math.exp(mean + 2 * error));
+        System.out.printf(
+                "%-11s %-8s %8d KiB/s %5.2f (%.2f to %.2f)%n",
+                job, volume, median, result.ratio(), result.low(), result.high());
+        return result;
     }
 
-    /** Returns the write rate in KiB/s, field 48 of fio's terse format. fio fills its buffers with random data. */
-    private long fio(String volume, String options) throws IOException {
-        String output = lab.must(
-                "a",
-                "fio --name=speed --thread --minimal --direct=1 --size=96M --filename=/srv/sfo/demo/" + volume
-                        + "/speed " + options);
-        String line = output.lines()
-                .filter(text -> text.startsWith("3;"))
-                .findFirst()
-                .orElseThrow(() -> new IOException("unexpected output of fio: " + output));
-        return Long.parseLong(line.split(";", -1)[47]);
+    /** Returns each turn's write rate in KiB/s, field 48 of fio's terse format. fio fills its buffers with random data. */
+    private List<Long> fio(String options, List<String> turns) throws IOException {
+        String jobs = turns.stream()
+                .map(volume -> " --name=" + volume + " --stonewall --filename=/srv/sfo/demo/" + volume + "/speed")
+                .collect(Collectors.joining());
+        String output =
+                lab.typed("a", "fio --thread --minimal --direct=1 --size=96M " + options + jobs, LIMIT.multipliedBy(2));
+        List<Long> rates = output.lines()
+                .filter(line -> line.startsWith("3;"))
+                .map(line -> Long.parseLong(line.split(";", -1)[47]))
+                .toList();
+        if (rates.size() != turns.size() || rates.contains(0L)) {
+            throw new IOException("unexpected output of fio: " + output);
+        }
+        return rates;
     }
 }

@@ -19,6 +19,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import sfo.agent.lab.Lab;
 import sfo.agent.lab.NamespaceLab;
@@ -67,11 +68,13 @@ final class VmLab implements Lab {
 
     private final Exec exec = new Exec();
     private final List<String> all;
+    private final List<String> agents;
     private final NamespaceLab lab;
     private final @Nullable Path zfs;
     private final Map<String, Process> machines = new HashMap<>();
 
-    private VmLab(List<String> all, NamespaceLab lab, @Nullable Path zfs) {
+    private VmLab(List<String> all, List<String> agents, NamespaceLab lab, @Nullable Path zfs) {
+        this.agents = agents;
         this.all = all;
         this.lab = lab;
         this.zfs = zfs;
@@ -79,11 +82,12 @@ final class VmLab implements Lab {
 
     /**
      * @param all its machines, which are appliances, or something that those need
+     * @param agents the appliances. The witness {@code w} needs no kernel of its own, and runs in namespaces
      * @param mebibytes of the second disk of each
      * @param zfs what bin/kernel-zfs left, for all of them
      */
-    static VmLab make(List<String> all, int mebibytes, @Nullable Path zfs) throws IOException {
-        VmLab made = new VmLab(all, NamespaceLab.of(Lab.APPLIANCES), zfs);
+    static VmLab make(List<String> all, List<String> agents, int mebibytes, @Nullable Path zfs) throws IOException {
+        VmLab made = new VmLab(all, agents, NamespaceLab.of(agents), zfs);
         try {
             made.prepare(mebibytes);
             return made;
@@ -119,6 +123,32 @@ final class VmLab implements Lab {
         exec(lab.atSwitch(List.of("ip", "-batch", "-")), cables.toString(), Duration.ofSeconds(20));
     }
 
+    List<String> agents() {
+        return agents;
+    }
+
+    /** Replaces text in these appliances' settings. */
+    void configure(String was, String is, List<String> appliances) throws IOException {
+        for (String appliance : appliances) {
+            Path settings = home(appliance).resolve("sfo.conf");
+            Files.writeString(settings, Files.readString(settings).replace(was, is));
+        }
+    }
+
+    /** The end of each agent's log. */
+    String logs() throws IOException {
+        StringBuilder text = new StringBuilder();
+        for (String appliance : agents) {
+            if (Files.exists(log(appliance))) {
+                List<String> lines = Files.readAllLines(log(appliance), StandardCharsets.ISO_8859_1);
+                text.append("--- ").append(appliance).append('\n');
+                lines.subList(Math.max(0, lines.size() - 40), lines.size())
+                        .forEach(line -> text.append(line).append('\n'));
+            }
+        }
+        return text.toString();
+    }
+
     boolean hasZfs() {
         return zfs != null;
     }
@@ -133,7 +163,11 @@ final class VmLab implements Lab {
     }
 
     private int number(String appliance) {
-        return 11 + all.indexOf(appliance);
+        return 11
+                + Stream.concat(agents.stream(), all.stream())
+                        .distinct()
+                        .toList()
+                        .indexOf(appliance);
     }
 
     private String address(String appliance, int port) {
@@ -259,6 +293,10 @@ final class VmLab implements Lab {
 
     @Override
     public void powerOn(String appliance) throws IOException {
+        if (appliance.equals(NamespaceLab.WITNESS)) {
+            lab.powerOn(appliance);
+            return;
+        }
         boot(List.of(appliance));
         startAgent(appliance);
     }

@@ -16,7 +16,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import sfo.agent.lab.Lab;
+import sfo.agent.lab.NamespaceLab;
 import sfo.protocol.json.Json;
+import sfo.protocol.model.Engine;
 
 /** A failover and an undo between two machines with kernels of their own. */
 @Command(
@@ -56,10 +58,25 @@ public final class VmTestbed implements Callable<Integer> {
         grow,
         /** agents, and a DRBD resource that they create, grow, rebuild and destroy */
         managed,
+        /** a witness, a kernel client, a drill, a failed standby, a failed disk and a power cut, on managed DRBD */
+        automatic_drbd,
+        /** the same on the built-in mirror */
+        automatic_builtin,
+        /** existing data, conversion, snapshots, a scrub, a new disk and an interrupted resync, on managed DRBD */
+        drbd_data,
+        /** three members with managed DRBD */
+        drbd_spares,
+        /** a benchmark of the resync after a crash */
+        recovery,
         /** a benchmark of DRBD and the built-in mirror */
         speed,
         /** agents, and a group of nothing but an address */
-        address
+        address;
+
+        @Override
+        public String toString() {
+            return name().replace('_', '-');
+        }
     }
 
     /**
@@ -84,6 +101,9 @@ public final class VmTestbed implements Callable<Integer> {
                     + " ganesha, knfsd: NFSv3 locks (Ganesha only), POSIX ACLs and a client on the standby, with either NFS server;"
                     + " grow: ext4 grows on DRBD and on the built-in mirror;"
                     + " managed: a volume created with --engine drbd; speed: a write benchmark of the mirrors;"
+                    + " automatic-drbd, automatic-builtin: a drill, a failed standby, a failed disk and a power cut, with automatic failover;"
+                    + " drbd-data: existing data, conversion, snapshots, a scrub and an interrupted resync; drbd-spares: three members;"
+                    + " recovery: a benchmark of the resync after a crash;"
                     + " contract: the tests of adapters that need such a kernel;"
                     + " adapter: a volume on DRBD, without agents; lun: the same on a LUN that both reach; mirror: our"
                     + " own mirror, by the kernel's NBD client and by FUSE; memory: the same with no memory left")
@@ -115,45 +135,29 @@ public final class VmTestbed implements Callable<Integer> {
         }
         List<String> machines = switch (scenario) {
             case lun -> LunStory.MACHINES;
-            case drbd, kernel, ganesha, knfsd -> List.of("a", "b", HeldLock.MACHINE);
+            case drbd, kernel, ganesha, knfsd, automatic_drbd, automatic_builtin -> List.of("a", "b", HeldLock.MACHINE);
+            case drbd_spares -> SparesStory.MEMBERS;
             default -> Lab.APPLIANCES;
         };
-        int mebibytes = scenario == Scenario.speed
-                ? SpeedStory.DISK_MEBIBYTES
-                : zfs != null || scenario == Scenario.kernel ? 320 : 64;
-        try (VmLab lab = VmLab.make(machines, mebibytes, zfs == null ? null : zfs.toRealPath())) {
+        List<String> agents = switch (scenario) {
+            case automatic_drbd, automatic_builtin, speed -> List.of("a", "b", NamespaceLab.WITNESS);
+            case drbd_spares -> SparesStory.MEMBERS;
+            default -> Lab.APPLIANCES;
+        };
+        int mebibytes = switch (scenario) {
+            case speed -> SpeedStory.DISK_MEBIBYTES;
+            case recovery -> RecoveryStory.DISK_MEBIBYTES;
+            case kernel, automatic_drbd, automatic_builtin, drbd_data, drbd_spares -> 320;
+            default -> zfs != null ? 320 : 64;
+        };
+        try (VmLab lab = VmLab.make(machines, agents, mebibytes, zfs == null ? null : zfs.toRealPath())) {
             lab.closeAtExit();
-            if (scenario == Scenario.speed) {
-                List<SpeedStory.Result> results = new SpeedStory(lab).measure();
-                if (json != null) {
-                    Files.writeString(json, Json.text(results));
-                }
-                return 0;
+            try {
+                return run(lab);
+            } catch (IOException e) {
+                System.err.print(lab.logs());
+                throw e;
             }
-            Report report = switch (scenario) {
-                case speed -> throw new IllegalStateException("the benchmark has no report");
-                case managed -> new ManagedDrbdStory(lab).tell();
-                case contract -> new ContractStory(lab).tell();
-                case adapter -> new AdapterStory(lab).tell();
-                case lun -> new LunStory(lab).tell();
-                case mirror -> new MirrorStory(lab).tell();
-                case memory -> new MirrorStory(lab).exhaust();
-                case split -> new SplitStory(lab).tell();
-                case grow -> new GrowStory(lab).tell();
-                case kernel -> new KernelStory(lab).tell();
-                case ganesha, knfsd -> new NfsStory(lab, scenario).tell();
-                case drbd, address -> new VmStory(lab, scenario).tell();
-            };
-            if (json != null) {
-                Files.writeString(json, Json.text(report));
-            }
-            report.lost().forEach(lost -> System.out.println("LOST: " + lost));
-            report.differences().forEach(difference -> System.out.println("not as before on b: " + difference));
-            System.out.printf(
-                    "writes acknowledged / lost   %d / %d%n",
-                    report.acknowledged(), report.lost().size());
-            boolean wrote = scenario == Scenario.address || scenario == Scenario.contract || report.acknowledged() > 0;
-            return wrote && report.lost().isEmpty() && report.differences().isEmpty() ? 0 : 1;
         } catch (IOException e) {
             System.err.println("vm-testbed: " + e.getMessage());
             return Stream.<Throwable>iterate(e, Objects::nonNull, Throwable::getCause)
@@ -161,5 +165,44 @@ public final class VmTestbed implements Callable<Integer> {
                     ? 124
                     : 1;
         }
+    }
+
+    private int run(VmLab lab) throws IOException {
+        if (scenario == Scenario.speed || scenario == Scenario.recovery) {
+            Object results =
+                    scenario == Scenario.speed ? new SpeedStory(lab).measure() : new RecoveryStory(lab).measure();
+            if (json != null) {
+                Files.writeString(json, Json.text(results));
+            }
+            return 0;
+        }
+        Report report = switch (scenario) {
+            case speed, recovery -> throw new IllegalStateException("a benchmark has no report");
+            case managed -> new ManagedDrbdStory(lab).tell();
+            case automatic_drbd -> new AutomaticStory(lab, scenario, Engine.DRBD).tell();
+            case automatic_builtin -> new AutomaticStory(lab, scenario, Engine.BUILTIN).tell();
+            case drbd_data -> new DrbdDataStory(lab).tell();
+            case drbd_spares -> new SparesStory(lab).tell();
+            case contract -> new ContractStory(lab).tell();
+            case adapter -> new AdapterStory(lab).tell();
+            case lun -> new LunStory(lab).tell();
+            case mirror -> new MirrorStory(lab).tell();
+            case memory -> new MirrorStory(lab).exhaust();
+            case split -> new SplitStory(lab).tell();
+            case grow -> new GrowStory(lab).tell();
+            case kernel -> new KernelStory(lab).tell();
+            case ganesha, knfsd -> new NfsStory(lab, scenario).tell();
+            case drbd, address -> new VmStory(lab, scenario).tell();
+        };
+        if (json != null) {
+            Files.writeString(json, Json.text(report));
+        }
+        report.lost().forEach(lost -> System.out.println("LOST: " + lost));
+        report.differences().forEach(difference -> System.out.println("not as before on b: " + difference));
+        System.out.printf(
+                "writes acknowledged / lost   %d / %d%n",
+                report.acknowledged(), report.lost().size());
+        boolean wrote = scenario == Scenario.address || scenario == Scenario.contract || report.acknowledged() > 0;
+        return wrote && report.lost().isEmpty() && report.differences().isEmpty() ? 0 : 1;
     }
 }

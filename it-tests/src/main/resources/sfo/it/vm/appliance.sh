@@ -34,7 +34,7 @@ printf '127.0.0.1 localhost\n10.77.0.11 a\n10.77.0.12 b\n10.77.0.50 client\n' >/
 printf 'nameserver 127.0.0.1\noptions attempts:1 timeout:1\n' >/etc/resolv.conf
 cp "$home/drbd.conf" /etc/drbd.conf
 modprobe -a ext4 fuse macvlan loop
-modprobe drbd usermode_helper=/bin/true
+modprobe drbd
 mount -t ext4 /dev/ubda "$home/data"
 if [ -n "${zfs:-}" ]; then
     for module in spl zavl znvpair zunicode zlua zzstd icp zcommon zfs; do insmod "$zfs/modules/$module.ko"; done

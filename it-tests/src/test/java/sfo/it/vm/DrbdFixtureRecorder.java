@@ -35,7 +35,7 @@ public final class DrbdFixtureRecorder {
 
     /** Arguments: the release's built checkout, and the output directory. */
     public static void main(String[] arguments) throws IOException, HostException {
-        try (VmLab lab = VmLab.make(Lab.APPLIANCES, 64, null)) {
+        try (VmLab lab = VmLab.make(Lab.APPLIANCES, Lab.APPLIANCES, 64, null)) {
             lab.closeAtExit();
             Sfo sfo = new Sfo(lab);
             lab.boot(Lab.APPLIANCES);
