@@ -13,7 +13,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -132,6 +131,12 @@ public final class Bench implements Callable<Integer> {
                     "instead, and always in namespaces: a client's outage when a disk, daemon or link of the active appliance fails; needs nbdkit")
     private boolean faults;
 
+    @Option(
+            names = "--against",
+            paramLabel = "DIR",
+            description = "instead: the demo of this checkout and of the one built in DIR, in turns; see build-release")
+    private @Nullable Path against;
+
     private final Map<String, Figure> figures = new LinkedHashMap<>();
 
     private Bench() {}
@@ -169,6 +174,8 @@ public final class Bench implements Callable<Integer> {
             }
         } else if (automatic) {
             automatic();
+        } else if (against != null) {
+            TwoBuilds.measure(against, mode.name(), runs).forEach(figure -> figures.put(figure.name(), figure));
         } else if (faults) {
             faults();
         } else if (load > 0) {
@@ -257,7 +264,7 @@ public final class Bench implements Callable<Integer> {
     }
 
     private void automatic() throws IOException, InterruptedException {
-        List<String> ours = List.of("power cut to first I/O, fence device", "power cut to first I/O, lease of 4 s");
+        List<String> ours = List.of("power cut to first I/O, fence device", "power cut to first I/O, lease of 2 s");
         for (int run = 1; run <= runs; run++) {
             System.err.println("automatic failover, " + run + " of " + runs);
             add(ours.get(0), "ms", Unattended.failover(true), 0);
@@ -329,17 +336,8 @@ public final class Bench implements Callable<Integer> {
         figures.computeIfPresent(ours, (name, it) -> new Figure(name, it.unit(), it.runs(), other));
     }
 
-    private void demo() throws IOException, InterruptedException {
-        Process demo = new ProcessBuilder("agent/bin/sfo", "demo", "--mode", mode.name(), "--json")
-                .redirectErrorStream(true)
-                .start();
-        String output = new String(demo.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        if (!demo.waitFor(RUN.toSeconds(), TimeUnit.SECONDS) || demo.exitValue() != 0) {
-            demo.destroy();
-            throw new IOException("the demo failed:\n" + output);
-        }
-        JsonNode line =
-                Json.MAPPER.readTree(output.strip().substring(output.strip().lastIndexOf('\n') + 1));
+    private void demo() throws IOException {
+        JsonNode line = TwoBuilds.demo(Path.of("."), mode.name());
         add("failover: command to its end", "ms", line.get("failover_ms").asDouble(), 0);
         for (Map.Entry<String, JsonNode> client : line.get("clients").properties()) {
             boolean old = client.getKey().contains("open since");
