@@ -11,8 +11,6 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import sfo.agent.rules.definition.AutoRules;
-import sfo.agent.rules.group.LeaseRules;
 import sfo.protocol.control.Views.PluginView;
 import sfo.protocol.control.Views.SurveyView;
 import sfo.protocol.model.AutoService;
@@ -124,13 +122,16 @@ public final class Prerequisites {
             used.put(Feature.SPARES, "mirrored volumes in a group of three or more");
         }
         group.autoFailover().ifPresent(on -> used.put(Feature.AUTO_FAILOVER, "automatic failover"));
-        LeaseRules.shortest(group)
-                .filter(Lease::isShort)
-                .ifPresent(lease -> used.put(Feature.SHORT_LEASE, "a lease below 4 s"));
+        if (group.agreed().stream()
+                .anyMatch(terms -> terms.lease().filter(Lease::isShort).isPresent())) {
+            used.put(Feature.SHORT_LEASE, "a lease below 4 s");
+        }
         boolean imaged = group.services().stream()
                 .anyMatch(service -> service.kind() == AutoService.Kind.SNAP
                         && group.volume(service.volume())
-                                .filter(v -> v.managedDrbd().isPresent() && !AutoRules.hasChecksums(v))
+                                .filter(v -> v.managedDrbd().isPresent()
+                                        && List.of(Volume.FileSystem.EXT4, Volume.FileSystem.XFS)
+                                                .contains(v.fileSystem()))
                                 .isPresent());
         if (hasVolume(group, v -> v.managedDrbd().isPresent())
                 && (imaged || group.members().size() > 2 || group.autoFailover().isPresent())) {
