@@ -115,8 +115,12 @@ class EmbeddedAdaptersTest extends AdapterContract<Resource> {
         }
     }
 
-    /** And folders, which have nothing in them. */
+    /** And folders, which have nothing in them. The mirrors write their records in the background, under this lock. */
     private Map<Path, byte[]> files() throws IOException {
+        return pair.world.locked(this::readFiles);
+    }
+
+    private Map<Path, byte[]> readFiles() throws IOException {
         Map<Path, byte[]> files = new TreeMap<>();
         try (Stream<Path> all = Files.walk(pair.root)) {
             for (Path path : all.toList()) {
