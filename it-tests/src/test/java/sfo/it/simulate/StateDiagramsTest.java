@@ -46,9 +46,9 @@ import sfo.agent.rules.member.replication.VoteState;
 import sfo.agent.rules.member.serving.ResumeState;
 import sfo.protocol.events.GroupEvent;
 
-/** Compares the state diagrams in architecture.md with the machines' states and with their transitions in simulations. */
+/** Compares the state diagrams in state-machines.md with the machines' states and with their transitions in simulations. */
 class StateDiagramsTest {
-    private static final Path PAGE = Path.of("../agent/docs/architecture.md");
+    private static final Path PAGE = Path.of("../agent/docs/state-machines.md");
     private static final Pattern ARROW = Pattern.compile("(?m)^\\s*(\\w+) --> (\\w+)");
     private static final String IDLE = "Idle";
     private static final int SEEDS_PER_RANGE = 12;
