@@ -17,6 +17,9 @@ import sfo.protocol.model.Volume;
 record DrbdReplica(Exec exec, DrbdVolume side, Volume volume) {
     /** See {@code Mirror.openTarget}. Returns the name of the session. */
     String open(Claim claim, Call call) throws HostException {
+        if (volume.managedDrbd().isPresent()) {
+            side.file.need().refuseFormerDisk(side.files().self(), volume);
+        }
         DrbdStatus now = side.up(volume, call);
         MirrorRecord record = side.file.need();
         if (now.isPrimary()) {

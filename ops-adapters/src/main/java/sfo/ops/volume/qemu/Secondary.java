@@ -43,6 +43,7 @@ final class Secondary {
                     + before.claim().tag() + " and cannot accept writes from another primary; release it first");
         }
         Claims.refuseStale(before, claim);
+        before.refuseFormerDisk(mirror.appliance(), volume);
         mirror.guard(side, volume).verify(call);
         side.examine(call);
         before = side.needRecord();

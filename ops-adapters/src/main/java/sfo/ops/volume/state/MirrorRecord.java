@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Optional;
+import sfo.ops.api.HostException;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
@@ -144,5 +145,16 @@ public record MirrorRecord(
                 behind,
                 session,
                 detail);
+    }
+
+    /**
+     * A new disk is prepared before the definition names it, and a primary may ask for its replica in between. A blank disk
+     * without a serial number differs from the former one only in its path.
+     */
+    public void refuseFormerDisk(String self, Volume asked) throws HostException {
+        if (sync == Sync.NEW && !volume.device(self).equals(asked.device(self))) {
+            throw new HostException("the disk of volume " + volume.name() + " on " + self
+                    + " is being replaced; if that was interrupted, repeat the sfo group replace command");
+        }
     }
 }
