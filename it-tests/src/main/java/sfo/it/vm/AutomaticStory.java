@@ -65,6 +65,13 @@ final class AutomaticStory extends EngineStory {
         until("b", "undo demo -y");
         client.awaitWrite();
         done("undo");
+
+        onA("group set demo --auto-failover on"); // It has stopped after its second use.
+        awaitVote("a", "b");
+        hangDisk("a", 1);
+        awaitServedBy("b");
+        client.awaitWrite();
+        done("hung disk");
         Workload.Verdict verdict = client.verify();
         return new Report(scenario, verdict.acknowledged(), verdict.lost(), List.of(), millis());
     }

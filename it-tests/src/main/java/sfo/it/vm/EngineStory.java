@@ -98,6 +98,11 @@ abstract class EngineStory extends VmStory {
                         + " error'; dmsetup resume --nolockfs disk" + disk);
     }
 
+    /** No request to the disk ends from now on. */
+    final void hangDisk(String member, int disk) throws IOException {
+        lab.must(member, "dmsetup suspend --nolockfs --noflush disk" + disk);
+    }
+
     final String must(String member, String command) throws IOException {
         return sfo.must(member, command.split(" "));
     }

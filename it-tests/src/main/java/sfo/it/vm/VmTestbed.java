@@ -101,7 +101,7 @@ public final class VmTestbed implements Callable<Integer> {
                     + " ganesha, knfsd: NFSv3 locks (Ganesha only), POSIX ACLs and a client on the standby, with either NFS server;"
                     + " grow: ext4 grows on DRBD and on the built-in mirror;"
                     + " managed: a volume created with --engine drbd; speed: a write benchmark of the mirrors;"
-                    + " automatic-drbd, automatic-builtin: a drill, a failed standby, a failed disk and a power cut, with automatic failover;"
+                    + " automatic-drbd, automatic-builtin: a drill, a failed standby, a failed disk, a power cut and a hung disk, with automatic failover;"
                     + " drbd-data: existing data, conversion, snapshots, a scrub and an interrupted resync; drbd-spares: three members;"
                     + " recovery: a benchmark of the resync after a crash;"
                     + " contract: the tests of adapters that need such a kernel;"

@@ -4,6 +4,7 @@ import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.BlockStat;
 import sfo.ops.volume.DiskProbe;
 import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.VolumeHealth.Symptom;
@@ -43,7 +44,21 @@ final class DrbdHealth implements VolumeHealth {
             return Optional.of(
                     Fault.Kind.DISK.fails(volume.name(), disk + " has failed: DRBD reports " + status.disk()));
         }
+        boolean progresses = backing.map(DiskProbe::hasProgressed).orElse(true);
+        if (symptom == Symptom.HANGS && !progresses && waitsForDisk()) {
+            return Optional.of(Fault.Kind.DISK.hangs(volume.name(), disk + " does not complete writes"));
+        }
         return device.diagnose(symptom, call);
+    }
+
+    private boolean waitsForDisk() throws HostException {
+        return side.layer(volume)
+                .device()
+                .or(() -> side.backing(volume))
+                .flatMap(BlockStat::directory)
+                .flatMap(BlockStat::read)
+                .filter(stat -> stat.inFlight() > 0)
+                .isPresent();
     }
 
     @Override
@@ -51,16 +66,30 @@ final class DrbdHealth implements VolumeHealth {
         return side.reported.filter(DrbdStatus::frozen).isPresent();
     }
 
-    /** Only a primary without usable data can be cut off: all its requests then fail. */
+    /**
+     * A hung disk is detached, so that the replica completes the requests. A primary without usable data fails them all.
+     * DRBD stops the kernel if a detached disk completes a request later, so this is done only to release the volume.
+     */
     @Override
     public boolean cutOff(Call call) throws HostException {
         synchronized (side) {
-            Optional<DrbdStatus> now = side.status(volume, call)
-                    .filter(status -> status.isPrimary() && !status.isConsistent() && !status.isConnected());
-            if (now.isPresent()) {
+            Optional<DrbdStatus> now = side.status(volume, call).filter(DrbdStatus::isPrimary);
+            if (now.isEmpty()) {
+                return false;
+            }
+            if (now.get().isEqual() && isHung(call)) {
+                side.detached.set();
+                side.admin(volume, call, "detach", "--force");
+            } else if (!now.get().isConsistent() && !now.get().isConnected()) {
                 side.hold.thaw(volume, now.get(), call);
             }
         }
         return false; // Its local users must still be ended.
+    }
+
+    private boolean isHung(Call call) throws HostException {
+        return diagnose(Symptom.HANGS, call)
+                .filter(fault -> fault.kind() == Fault.Kind.DISK && fault.hangs())
+                .isPresent();
     }
 }
