@@ -79,7 +79,7 @@ function onStandby(group, { self, isDown }) {
     if (!readiness) return down(`Whether ${self} can take over is not known yet.`, check);
     if (lossy.length > 0) {
       return down(`A failover to ${self} may lose writes; read the reasons below first.`,
-        next('To see what would be lost', self, `sfo failover ${name} --dry-run`));
+        next('To see what would be lost', self, `sfo check ${name}`));
     }
     return down(`Appliance ${self} is ready to take over, with no known data loss.`, next('To fail over', self, `sfo failover ${name}`));
   }

@@ -2,7 +2,10 @@ package sfo.it.simulate;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import sfo.agent.rules.group.GroupState;
+import sfo.agent.rules.group.LeaseRules;
 import sfo.agent.rules.member.Decision;
 import sfo.agent.rules.member.MemberStatus;
 import sfo.agent.rules.member.Memory;
@@ -11,9 +14,11 @@ import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.Moment;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.Health;
+import sfo.protocol.model.ReasonCode;
 
 /** Checks that the command which an appliance's status suggests is not refused in that same state. */
 final class Advice {
@@ -41,6 +46,40 @@ final class Advice {
             }
         });
         return suggested;
+    }
+
+    /**
+     * An alert suggests a failover if the active appliance is silent and {@code sfo check} predicts that it would proceed.
+     *
+     * @param trial decides another input in the state in which {@code decided} was decided
+     */
+    static void checkPrediction(
+            Function<Input, Decision> trial, Memory memory, Input.Assessed assessed, Decision decided) {
+        boolean silent = assessed.assessment()
+                .filter(it -> !memory.liveness().heartbeats().containsKey(it.from()))
+                .isPresent();
+        Optional<Answer> refusal = answers(decided)
+                .filter(answer -> answer.exit() == ExitCode.REFUSED)
+                .findAny();
+        boolean typed = assessed.request() instanceof OperatorRequest.Failover failover
+                && failover.by().equals(Node.ROOT);
+        if (!silent || refusal.isEmpty() || !typed) {
+            return;
+        }
+        Decision check =
+                trial.apply(new Input.Assessed("trial", new OperatorRequest.Check(), assessed.assessment(), ""));
+        // A lease that has expired during the probes counts only for the next failover.
+        if (answers(check).anyMatch(answer -> answer.exit() == ExitCode.DONE)
+                && !(ReasonCode.PEER_ALIVE.isIn(refusal.get().reasons())
+                        && LeaseRules.binds(assessed.assessment().orElseThrow().group()))) {
+            throw new World.Violation("advice", "the check predicts a failover that is refused: " + refusal.get());
+        }
+    }
+
+    private static Stream<Answer> answers(Decision decision) {
+        return decision.effects().stream()
+                .flatMap(effect ->
+                        effect instanceof MemberEffect.Reply reply ? Stream.of(reply.answer()) : Stream.empty());
     }
 
     private static Optional<OperatorRequest> request(String command) {

@@ -396,7 +396,12 @@ final class Part {
             if (input instanceof Input.Received heard) {
                 hears(heard.message().from());
             }
-            Decision decision = world.core.member(me, state, memory, moment(), input);
+            Moment now = moment();
+            Decision decision = world.core.member(me, state, memory, now, input);
+            if (input instanceof Input.Assessed assessed) {
+                Advice.checkPrediction(
+                        other -> world.core.member(me, state, memory, now, other), memory, assessed, decision);
+            }
             memory = decision.memory();
             if (decision.events().isEmpty()) {
                 decision.effects().forEach(this::carryOut);

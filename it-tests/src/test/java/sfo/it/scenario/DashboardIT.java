@@ -108,7 +108,7 @@ class DashboardIT extends LabStories {
     private void neverSuggestsAnUnsafeFailover() throws IOException {
         assertThat(nextCommandAfter("")).isEqualTo("sfo failover demo");
         assertThat(nextCommandAfter("check.reasons.push({ code: 'MIRROR-BEHIND', weight: 'LOSSY' })"))
-                .isEqualTo("sfo failover demo --dry-run");
+                .isEqualTo("sfo check demo");
         assertThat(nextCommandAfter("check.reasons.push({ code: 'NO-BACKUP', weight: 'BLOCKS' })"))
                 .isEqualTo("sfo check demo");
         assertThat(nextCommandAfter("group.mirrors[0].sync = 'OUTDATED'"))

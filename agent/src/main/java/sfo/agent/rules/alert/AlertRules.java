@@ -179,11 +179,11 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
                 + explained(obstacles(check));
     }
 
-    /** Never with {@code --accept-loss}: that is the administrator's decision, and a refused failover explains it. */
+    /** Never with {@code --accept-loss}: that is the administrator's decision, and the check explains it. */
     private static String command(Observation seen, Views.GroupView group) {
         String name = group.definition().name();
         Views.CheckView check = seen.readiness().get(name);
-        return (check != null && check.ready() ? "sfo failover " : "sfo check ") + name;
+        return (check != null && check.ready() && check.lossless() ? "sfo failover " : "sfo check ") + name;
     }
 
     private static List<Reason> obstacles(Views.CheckView check) {

@@ -81,7 +81,7 @@ final class Machines {
         preparation = new HandoverPreparation(context, liveness, replicas, health, sagas, standby, cession);
         giver = new HandoverGiver(context, memory.giver(), liveness, replicas, lease, claims, election);
         receiver = new HandoverReceiver(context, memory.receiver(), lease, claims, sagas);
-        preflight = new Preflight(context, liveness, replicas, lease, monitor, giver);
+        preflight = new Preflight(context, liveness, replicas, lease, monitor, giver, election);
         automatic = new AutomaticFailover(context, liveness, replicas, lease, resume);
         failover = new FailoverMachine(context, liveness, lease, claims, election, sagas, preflight, automatic);
         escalation = new Escalation(context, health, vote, lease, monitor, preparation, automatic);

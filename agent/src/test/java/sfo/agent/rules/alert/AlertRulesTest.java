@@ -96,7 +96,7 @@ class AlertRulesTest {
         reasons = reason("MIRROR-BEHIND", Reason.Weight.LOSSY);
         assertThat(alerts().get(0).detail())
                 .contains("requires --accept-loss", "MIRROR-BEHIND: the cause (the remedy)");
-        assertThat(alerts().get(0).command()).isEqualTo("sfo failover files");
+        assertThat(alerts().get(0).command()).isEqualTo("sfo check files");
 
         reasons = reason("NIC-MISSING", Reason.Weight.BLOCKS);
         assertThat(alerts().get(0).detail()).contains("would be refused");

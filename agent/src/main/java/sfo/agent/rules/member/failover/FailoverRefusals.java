@@ -10,6 +10,7 @@ import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 
@@ -71,15 +72,15 @@ final class FailoverRefusals {
 
     /** @param verb what the counted voters are or did */
     static Answer noMajority(Assessment assessment, int count, String verb) {
-        int voters = assessment.group().voters().size();
-        return because(
-                assessment,
-                "no majority of voters",
-                ReasonCode.NO_MAJORITY.blocks(
-                        count + " of " + voters + " voters " + verb + "; " + GroupRules.needed(voters)
-                                + " are required",
-                        "start the agents on the other voters; or, if you have verified that no other appliance is serving the group, run: sfo failover "
-                                + assessment.group().name() + " --override \"REASON\""));
+        return because(assessment, "no majority of voters", tooFewVoters(assessment.group(), count, verb));
+    }
+
+    static Reason tooFewVoters(GroupDefinition group, int count, String verb) {
+        int voters = group.voters().size();
+        return ReasonCode.NO_MAJORITY.blocks(
+                count + " of " + voters + " voters " + verb + "; " + GroupRules.needed(voters) + " are required",
+                "start the agents on the other voters; or, if you have verified that no other appliance is serving the group, run: sfo failover "
+                        + group.name() + " --override \"REASON\"");
     }
 
     static Answer outbid(Member me, Claim other) {

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.member.core.Assessment;
@@ -13,6 +14,7 @@ import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.election.ElectionMachine;
 import sfo.agent.rules.member.handover.HandoverGiver;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.liveness.LivenessMachine;
@@ -46,6 +48,7 @@ public final class Preflight {
     private final LeaseMachine lease;
     private final ServiceMonitor monitor;
     private final HandoverGiver giver;
+    private final ElectionMachine election;
 
     public Preflight(
             DecisionContext context,
@@ -53,13 +56,15 @@ public final class Preflight {
             LocalReplicas replicas,
             LeaseMachine lease,
             ServiceMonitor monitor,
-            HandoverGiver giver) {
+            HandoverGiver giver,
+            ElectionMachine election) {
         this.context = context;
         this.liveness = liveness;
         this.replicas = replicas;
         this.lease = lease;
         this.monitor = monitor;
         this.giver = giver;
+        this.election = election;
     }
 
     /** The appliance that a failover is from, unless the operator names one. */
@@ -271,6 +276,16 @@ public final class Preflight {
         context.reply(result.requestId(), result.assessment().map(this::verdict).orElseGet(() -> notAssessed(result)));
     }
 
+    /** While the active appliance responds, its own check names the voters that are silent. */
+    private Optional<Reason> missingVotes(Assessment assessment) {
+        Set<String> available = election.availableVoters(assessment.group(), assessment.from());
+        return context.ownsClaim()
+                        || liveness.heartbeat(assessment.from()).isPresent()
+                        || GroupRules.suffice(assessment.group(), available)
+                ? Optional.empty()
+                : Optional.of(FailoverRefusals.tooFewVoters(assessment.group(), available.size(), "are available"));
+    }
+
     /** The active appliance reports what it knows of the others, and what would prevent a failover back to itself. */
     private Answer verdict(Assessment assessment) {
         if (!context.isActive()) {
@@ -280,7 +295,9 @@ public final class Preflight {
                     : fenced
                             ? FenceRules.against(findings(assessment, false, false), false, context.group())
                             : findings(assessment, true, false);
-            return CheckVerdict.of(context.group(), context.self(), false, reasons, assessment.dossier());
+            List<Reason> all = Stream.concat(reasons.stream(), missingVotes(assessment).stream())
+                    .toList();
+            return CheckVerdict.of(context.group(), context.self(), false, all, assessment.dossier());
         }
         List<Reason> reasons = new ArrayList<>(UndoRules.holderReadiness(
                 context.definition(),

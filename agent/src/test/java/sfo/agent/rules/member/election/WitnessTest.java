@@ -100,6 +100,20 @@ class WitnessTest {
     }
 
     @Test
+    void checkPredictsNoFailoverWithoutWitnessVote() {
+        GroupState state = heldByA(group(witness(0)));
+        Input checked = new Input.Assessed(
+                "c", new OperatorRequest.Check(), ((Input.Assessed) assessed(state)).assessment(), "");
+
+        assertThat(answer(first(B, state, 10_000, checked)).reasons())
+                .extracting(Reason::code)
+                .containsExactly("NO-MAJORITY");
+
+        Decision heard = first(B, state, 9_900, says("w", A1, VERSION, Map.of("b", "run:9800000000")));
+        assertThat(answer(on(B, state, heard, 10_000, checked)).exit()).isEqualTo(ExitCode.DONE);
+    }
+
+    @Test
     void renewsLeaseWithWitnessAloneWhilePeerIsDown() {
         GroupState state = servedByA(group(witness(5)));
         Decision heard = first(A, state, 2_500, says("w", A1, VERSION, Map.of("a", "run:2000000000")));
