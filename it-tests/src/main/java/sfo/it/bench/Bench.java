@@ -122,7 +122,8 @@ public final class Bench implements Callable<Integer> {
     @Option(
             names = "--load",
             paramLabel = "MINUTES",
-            description = "instead, once, in namespaces: counts false automatic failovers under full CPU and disk load")
+            description =
+                    "instead, once, in namespaces: counts false automatic failovers and lease expiries under full CPU and disk load")
     private int load;
 
     @Option(
@@ -179,11 +180,9 @@ public final class Bench implements Callable<Integer> {
         } else if (faults) {
             faults();
         } else if (load > 0) {
-            add(
-                    "failovers, handovers and repairs in " + load + " minutes of load",
-                    "",
-                    (double) Unattended.falseFailovers(Duration.ofMinutes(load)),
-                    0);
+            Unattended.UnderLoad result = Unattended.underLoad(Duration.ofMinutes(load));
+            add("failovers, handovers and repairs in " + load + " minutes of load", "", (double) result.reactions(), 0);
+            add("pings lost to an expired lease", "", (double) result.lostPings(), 0);
         } else if (monitoring) {
             monitoring();
         } else if (moves) {
