@@ -44,9 +44,15 @@ final class AutomaticStory extends EngineStory {
         awaitVote("a", "b");
         done("failed standby");
 
+        if (!client.errors().isEmpty()) {
+            throw new IOException("the client has seen errors: " + client.errors());
+        }
         failDisk("a", 0);
         awaitServedBy("b");
         client.awaitWrite();
+        if (engine == Engine.BUILTIN) {
+            client.excuseErrors(); // It passes the disk's errors on until the handover.
+        }
         done("failed disk");
         until("b", "group replace demo a a --backing tank=/dev/mapper/disk1 -y");
         awaitVote("b", "a");

@@ -24,6 +24,7 @@ final class KernelWriter {
             """;
 
     private final VmLab lab;
+    private int excusedErrors;
 
     KernelWriter(VmLab lab) throws IOException {
         this.lab = lab;
@@ -39,6 +40,15 @@ final class KernelWriter {
                 """);
     }
 
+    /** The errors that the client has seen, and that were not excused. */
+    List<String> errors() throws IOException {
+        return lines("/run/errors").stream().skip(excusedErrors).toList();
+    }
+
+    void excuseErrors() throws IOException {
+        excusedErrors += errors().size();
+    }
+
     /** Ends the work, and reads the records through a new mount. An error that the client saw counts as a loss. */
     Workload.Verdict verify() throws IOException {
         lab.must(
@@ -47,7 +57,7 @@ final class KernelWriter {
         List<String> acknowledged = lines("/run/acknowledged");
         List<String> lost = new ArrayList<>(acknowledged);
         lost.removeAll(lines("/mnt/kernel"));
-        lost.addAll(lines("/run/errors"));
+        lost.addAll(errors());
         return new Workload.Verdict(acknowledged.size(), lost);
     }
 
