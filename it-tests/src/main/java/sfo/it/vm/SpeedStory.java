@@ -18,9 +18,12 @@ import sfo.it.vm.VmTestbed.Scenario;
  */
 final class SpeedStory extends EngineStory {
     static final int DISK_MEBIBYTES = 400;
-    private static final int ROUNDS = 24;
+    /** The guests' speed drifts from second to second, so many short rounds tell more than a few long ones. */
+    private static final int ROUNDS = 200;
+
+    private static final int TURNS_PER_COMMAND = 50;
     /** The built-in mirror is far enough from the others for fewer rounds. */
-    private static final int BUILTIN_ROUNDS = 4;
+    private static final int BUILTIN_ROUNDS = 16;
 
     private static final String MANUAL = "manual";
     /** DRBD configured by hand, managed DRBD, and the built-in mirror through the kernel's NBD client. */
@@ -74,7 +77,12 @@ final class SpeedStory extends EngineStory {
                 Collections.rotate(volumes, round);
                 turns.addAll(volumes);
             }
-            List<Long> rates = fio(job.getValue() + " --time_based --runtime=1", turns);
+            List<Long> rates = new ArrayList<>();
+            for (int first = 0; first < turns.size(); first += TURNS_PER_COMMAND) {
+                rates.addAll(fio(
+                        job.getValue() + " --time_based --runtime=250ms",
+                        turns.subList(first, Math.min(turns.size(), first + TURNS_PER_COMMAND))));
+            }
             Function<String, List<Long>> of = volume -> IntStream.range(0, turns.size())
                     .filter(turn -> turns.get(turn).equals(volume))
                     .mapToObj(rates::get)
