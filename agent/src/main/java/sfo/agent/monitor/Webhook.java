@@ -6,9 +6,10 @@ import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import sfo.config.load.WebhookAddress;
 import sfo.protocol.json.Json;
 
-/** Posts each message as JSON. */
+/** Posts each message as JSON, in the format that the URL's prefix names. */
 record Webhook(URI url) implements Channel {
     @Override
     public String name() {
@@ -17,8 +18,10 @@ record Webhook(URI url) implements Channel {
 
     @Override
     public void send(Message message) throws IOException {
-        byte[] body = Json.bytes(message);
-        HttpURLConnection connection = (HttpURLConnection) url.toURL().openConnection();
+        WebhookBodies.Post post =
+                WebhookBodies.of(WebhookAddress.parse(url.toString()).orElseThrow(), message);
+        byte[] body = Json.bytes(post.body());
+        HttpURLConnection connection = (HttpURLConnection) post.url().toURL().openConnection();
         try {
             connection.setConnectTimeout((int) LIMIT.toMillis());
             connection.setReadTimeout((int) LIMIT.toMillis());

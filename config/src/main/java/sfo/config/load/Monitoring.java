@@ -9,7 +9,7 @@ import java.util.Optional;
 /**
  * The settings of the HTTP server and of alerts.
  *
- * @param webhooks URLs, which may contain secrets
+ * @param webhooks URLs as in {@link WebhookAddress}, which may contain secrets
  * @param command a program and its arguments; empty if there is none
  * @param volumeFullPercent the usage at which a volume is nearly full
  */

@@ -2,7 +2,6 @@ package sfo.config.load;
 
 import java.net.InetSocketAddress;
 import java.net.URI;
-import java.net.URISyntaxException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -73,22 +72,15 @@ final class MonitoringSections {
     }
 
     private static List<URI> webhooks(Section section) {
-        String expected = "a list of http or https URLs in quotes, such as [ \"https://chat.example.com/hook\" ]";
         List<URI> urls = new ArrayList<>();
-        for (String text : section.secretTexts("webhooks", expected)) {
-            url(text).ifPresentOrElse(urls::add, () -> section.problem("webhooks", expected, HIDDEN));
+        for (String text : section.secretTexts("webhooks", WebhookAddress.EXPECTED)) {
+            if (WebhookAddress.parse(text).isPresent()) {
+                urls.add(URI.create(text));
+            } else {
+                section.problem("webhooks", WebhookAddress.EXPECTED, HIDDEN);
+            }
         }
         return List.copyOf(urls);
-    }
-
-    private static Optional<URI> url(String text) {
-        try {
-            return Optional.of(new URI(text))
-                    .filter(url -> url.getHost() != null
-                            && List.of("http", "https").contains(String.valueOf(url.getScheme())));
-        } catch (URISyntaxException e) {
-            return Optional.empty();
-        }
     }
 
     private static List<String> command(Section section) {

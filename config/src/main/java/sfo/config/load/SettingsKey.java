@@ -133,7 +133,7 @@ public enum SettingsKey {
             Area.MONITORING,
             "alerts.webhooks",
             "Empty",
-            "URLs that receive each [alert](monitoring.md#alerts) as JSON"),
+            "URLs that receive each [alert](monitoring.md#alerts) as JSON, or in the [format](monitoring.md#delivery) that a prefix names"),
     ALERTS_COMMAND(
             Area.MONITORING,
             "alerts.command",

@@ -8,6 +8,7 @@ import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigRenderOptions;
 import com.typesafe.config.ConfigValueFactory;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -132,6 +133,14 @@ class SettingsKeyTest {
         assertThat(onlyProblem(with("http.listen", "0.0.0.0:7802")).expected()).contains("token-file");
         assertThat(onlyProblem(with("http.listen", "127.0.0.1:78020")).value()).isEqualTo("127.0.0.1:78020");
         assertThat(onlyProblem(with("http.listen", "7802")).expected()).contains("127.0.0.1:7802");
+    }
+
+    @Test
+    void aWebhookMayNameItsFormat() {
+        assertThat(WebhookAddress.parse("ntfy+https://push.test/storage"))
+                .contains(new WebhookAddress(WebhookAddress.Format.NTFY, URI.create("https://push.test/storage")));
+        assertThat(WebhookAddress.parse("ntfy+https://push.test/")).isEmpty();
+        assertThat(WebhookAddress.parse("irc+https://chat.test/hook")).isEmpty();
     }
 
     @Test
