@@ -5,12 +5,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -63,7 +61,7 @@ public final class Monitor implements AlertOperations, AutoCloseable {
 
     // Used only on the clock's thread.
     private final Map<String, Instant> ended = new HashMap<>();
-    private final Set<String> seenUp = new HashSet<>();
+    private final Arrivals arrivals = new Arrivals();
     private Object fingerprint = "";
     private List<Alert> conditions = List.of();
 
@@ -143,16 +141,17 @@ public final class Monitor implements AlertOperations, AutoCloseable {
         fingerprint = now;
         observed = millis();
         latest = Optional.of(seen);
-        seen.status().members().stream()
-                .map(Views.MemberView::appliance)
-                .filter(name -> !seen.down().contains(name))
-                .forEach(seenUp::add);
-        boolean starting = observed - started < AlertTracker.STARTUP_MILLIS;
+        arrivals.onObserved(
+                seen.status().members().stream()
+                        .map(Views.MemberView::appliance)
+                        .toList(),
+                seen.down(),
+                observed);
         conditions = rules.conditions(seen).stream()
                 .filter(alert ->
-                        !starting || alert.kind() != Alert.Kind.APPLIANCE_DOWN || seenUp.contains(alert.subject()))
+                        alert.kind() != Alert.Kind.APPLIANCE_DOWN || !arrivals.isAwaited(alert.subject(), observed))
                 .toList();
-        AlertRules.ended(seen, ended).stream()
+        AlertRules.ended(seen, ended, startedAt).stream()
                 .filter(notice -> notice.since().isAfter(startedAt))
                 .forEach(this::send);
         seen.operations().forEach(saga -> saga.ended().ifPresent(at -> ended.put(saga.id(), at)));

@@ -350,9 +350,15 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
                 "sfo status");
     }
 
-    /** The operations that have ended since {@code known}, by ID. An undo or move ends the same saga a second time. */
-    public static List<Notice> ended(Observation seen, Map<String, Instant> known) {
+    /**
+     * The operations that have ended since {@code known}, by ID. An undo or move ends the same saga a second time. So
+     * does a reboot or a higher claim, which says nothing about the operation that brought the group here.
+     */
+    public static List<Notice> ended(Observation seen, Map<String, Instant> known, Instant agentStarted) {
         return seen.operations().stream()
+                .filter(saga -> !(saga.reopened()
+                        && saga.state().equals("UNDONE")
+                        && (known.containsKey(saga.id()) || saga.started().isBefore(agentStarted))))
                 .flatMap(saga -> saga.ended().filter(at -> !at.equals(known.get(saga.id()))).stream()
                         .map(at -> new Notice(Notice.State.EVENT, ended(saga), at)))
                 .toList();

@@ -176,11 +176,35 @@ class AlertRulesTest {
                 List.of(),
                 Optional.empty(),
                 List.of()));
-        assertThat(AlertRules.ended(seen(), Map.of()))
+        assertThat(AlertRules.ended(seen(), Map.of(), NOW))
                 .extracting(notice -> notice.alert().summary())
                 .containsExactly("failover of group files succeeded");
-        assertThat(AlertRules.ended(seen(), Map.of("files-2", NOW))).isEmpty();
-        assertThat(AlertRules.ended(seen(), Map.of("files-2", NOW.minusSeconds(9))))
+        assertThat(AlertRules.ended(seen(), Map.of("files-2", NOW), NOW)).isEmpty();
+        assertThat(AlertRules.ended(seen(), Map.of("files-2", NOW.minusSeconds(9)), NOW))
+                .hasSize(1);
+    }
+
+    @Test
+    void aRebootDoesNotReportTheLastHandoverAsRolledBack() {
+        operations = List.of(new Views.SagaView(
+                "files-2",
+                "files",
+                "handover",
+                Sample.claim(2, "b"),
+                "UNDONE",
+                "root",
+                "",
+                NOW.minusSeconds(60),
+                Optional.of(NOW),
+                List.of(),
+                Optional.empty(),
+                List.of(),
+                Optional.empty(),
+                true));
+
+        assertThat(AlertRules.ended(seen(), Map.of(), NOW.minusSeconds(5))).isEmpty();
+        assertThat(AlertRules.ended(seen(), Map.of(), NOW.minusSeconds(90)))
+                .as("a rollback that this agent has run")
                 .hasSize(1);
     }
 }
