@@ -28,6 +28,7 @@ export function outcomeOf(operation) {
   switch (operation.state) {
     case 'DONE': return failed ? { tone: 'warning', label: 'Completed with failures' } : { tone: 'ok', label: 'Completed' };
     case 'UNDONE':
+      if (operation.moved) return { tone: 'ok', label: 'Moved' };
       if (handsOver(operation)) return { tone: 'neutral', label: 'Released' };
       return { tone: 'warning', label: 'Rolled back' };
     case 'NEEDS_ATTENTION': return { tone: 'critical', label: 'Needs attention' };

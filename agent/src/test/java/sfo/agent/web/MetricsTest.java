@@ -112,7 +112,8 @@ class MetricsTest {
                 Optional.empty(),
                 Optional.of(new Drill(
                         "g1", self, Drill.Outcome.FAILED, Instant.ofEpochSecond(900), 2500, List.of(), List.of())),
-                Optional.of(new Health(false, List.of(Fault.Kind.DISK.fails("tank", "it is missing")), "", "")));
+                Optional.of(new Health(false, List.of(Fault.Kind.DISK.fails("tank", "it is missing")), "", "")),
+                false);
         List<Views.MemberView> members = List.of(
                 new Views.MemberView("a", "", "up", true, true, Optional.empty()),
                 new Views.MemberView("b", "", "up", false, false, Optional.empty()));

@@ -111,7 +111,8 @@ public final class Views {
             List<Reason> reasons,
             Optional<SagaView> operation,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Drill> drill,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Health> health) {
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Health> health,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean moved) {
         public GroupView {
             drill = Objects.requireNonNullElse(drill, Optional.empty());
             health = Objects.requireNonNullElse(health, Optional.empty());
@@ -140,7 +141,8 @@ public final class Views {
                     reasons,
                     operation,
                     drill,
-                    Optional.empty());
+                    Optional.empty(),
+                    false);
         }
 
         /** Without a drill. */
@@ -160,7 +162,18 @@ public final class Views {
         /** With the last drill on this appliance. */
         public GroupView withDrill(Optional<Drill> last) {
             return new GroupView(
-                    definition, state, claim, servedHere, waiting, mirrors, backups, reasons, operation, last, health);
+                    definition,
+                    state,
+                    claim,
+                    servedHere,
+                    waiting,
+                    mirrors,
+                    backups,
+                    reasons,
+                    operation,
+                    last,
+                    health,
+                    moved);
         }
 
         /** With the newest of {@code all} for each pair of members, as source and keeper. */
@@ -183,7 +196,8 @@ public final class Views {
                     reasons,
                     operation,
                     drill,
-                    health);
+                    health,
+                    moved);
         }
     }
 
@@ -210,6 +224,7 @@ public final class Views {
      * @param handOverStarted when that undo or move started
      * @param reopened whether the operation may have served clients before something else continued it, such as a
      *     reboot or an undo that was given up; {@code ended} is then the end of that
+     * @param moved whether a move has ended it, and the other appliance has started the group
      */
     public record SagaView(
             String id,
@@ -225,9 +240,44 @@ public final class Views {
             Optional<DossierView> dossier,
             List<String> openItems,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Instant> handOverStarted,
-            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean reopened) {
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean reopened,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean moved) {
         public SagaView {
             handOverStarted = Objects.requireNonNullElse(handOverStarted, Optional.empty());
+        }
+
+        /** With the fields of version 0.1.0. */
+        public SagaView(
+                String id,
+                String group,
+                String kind,
+                Claim claim,
+                String state,
+                String operator,
+                String reason,
+                Instant started,
+                Optional<Instant> ended,
+                List<StepView> steps,
+                Optional<DossierView> dossier,
+                List<String> openItems,
+                Optional<Instant> handOverStarted,
+                boolean reopened) {
+            this(
+                    id,
+                    group,
+                    kind,
+                    claim,
+                    state,
+                    operator,
+                    reason,
+                    started,
+                    ended,
+                    steps,
+                    dossier,
+                    openItems,
+                    handOverStarted,
+                    reopened,
+                    false);
         }
 
         /** An operation that nothing has continued. */

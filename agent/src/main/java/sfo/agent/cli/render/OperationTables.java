@@ -109,7 +109,7 @@ public final class OperationTables {
                     saga.started().toString().replaceAll("\\.\\d+", ""),
                     saga.group(),
                     saga.kind(),
-                    saga.state(),
+                    saga.moved() ? "MOVED" : saga.state(),
                     Render.lasted(saga).map(Render::millis).orElse("-"));
             table.note("by " + saga.operator() + (saga.reason().isEmpty() ? "" : ": " + saga.reason()));
             if (verbose) {

@@ -98,7 +98,7 @@ public final class Render {
         for (MirrorState mirror : view.mirrors()) {
             table.row("replica", mirror.volume() + ": " + MirrorTable.stateWithBar(mirror, false, now));
         }
-        return "Group " + view.definition().name() + ": " + view.state() + "\n" + table.text(width)
+        return "Group " + view.definition().name() + ": " + state(view) + "\n" + table.text(width)
                 + reasons(view.reasons(), width);
     }
 
@@ -207,6 +207,10 @@ public final class Render {
     }
 
     /** The closing message of a command, with its reasons. */
+    static String state(Views.GroupView group) {
+        return group.moved() ? "MOVED" : group.state().name();
+    }
+
     public static String answer(Answer answer, int width) {
         if (answer.exit() != ExitCode.DONE) {
             return Findings.error(answer, width);

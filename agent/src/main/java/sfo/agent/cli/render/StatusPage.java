@@ -102,7 +102,7 @@ public record StatusPage(
         if (verbose && !group.claim().isNone()) {
             table.row("Claim", group.claim().tag());
         }
-        return "Group " + definition.name() + ": " + group.state() + "\n" + table.text(width)
+        return "Group " + definition.name() + ": " + Render.state(group) + "\n" + table.text(width)
                 + (group.reasons().isEmpty() ? "" : "\n" + Findings.report(group.reasons(), width));
     }
 

@@ -88,9 +88,15 @@ public final class GroupViews {
                 ? k.saga().filter(s -> s.opened().isPresent()).map(SagaViews::view)
                 : Optional.empty();
 
+        GroupState state = state(k, definition, self, reasons);
+        boolean handedOver = k.state().claim().isCeded()
+                || k.saga()
+                        .flatMap(SagaState::opened)
+                        .filter(opened -> opened.kind() == SagaEvent.Kind.HAND_OVER)
+                        .isPresent();
         return new Views.GroupView(
                 definition,
-                state(k, definition, self, reasons),
+                state,
                 k.state().claim(),
                 // on its way back it has let go, or is about to
                 holds && k.state().openOperation().isEmpty(),
@@ -112,7 +118,8 @@ public final class GroupViews {
                         .toList(),
                 operation,
                 Optional.empty(),
-                Optional.ofNullable(k.health().get(k.state().claim().appliance())));
+                Optional.ofNullable(k.health().get(k.state().claim().appliance())),
+                state == GroupState.FAILED_OVER && handedOver);
     }
 
     /** What the members' health probes have found. */

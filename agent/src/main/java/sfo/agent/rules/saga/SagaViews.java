@@ -33,7 +33,11 @@ public final class SagaViews {
                 opened.dossier(),
                 state.ended().map(SagaEvent.Ended::openItems).orElse(List.of()),
                 state.undo().map(SagaEvent.UndoRequested::at),
-                reopened(state));
+                reopened(state),
+                state.undo().filter(SagaEvent.UndoRequested::move).isPresent()
+                        && state.handOver()
+                                .filter(SagaEvent.HandOverEnded::opened)
+                                .isPresent());
     }
 
     /** A saga that runs forward has a {@code why} only after its undo was given up. */
