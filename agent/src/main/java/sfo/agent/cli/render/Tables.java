@@ -1,7 +1,10 @@
 package sfo.agent.cli.render;
 
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import sfo.protocol.control.Views;
 
@@ -63,13 +66,19 @@ public final class Tables {
 
     static String plugins(List<Views.PluginView> plugins, int width) {
         Table table = new Table("").row("PLUGIN", "FAMILY", "VERSION", "USABLE");
+        Map<String, List<String>> missing = new LinkedHashMap<>();
         for (Views.PluginView plugin : plugins) {
             table.row(
                     plugin.name(),
                     plugin.family(),
                     plugin.version().isEmpty() ? "-" : plugin.version(),
-                    plugin.usable() ? "yes" : "no: " + String.join("; ", plugin.lacks()));
+                    plugin.usable() ? "yes" : "no");
+            plugin.lacks()
+                    .forEach(lack -> missing.computeIfAbsent(lack, any -> new ArrayList<>())
+                            .add(plugin.name()));
         }
-        return table.text(width);
+        Table causes = new Table("  ");
+        missing.forEach((lack, names) -> causes.row(String.join(", ", names) + ": " + lack));
+        return table.text(width) + (missing.isEmpty() ? "" : "\nMissing:\n" + causes.text(width));
     }
 }
