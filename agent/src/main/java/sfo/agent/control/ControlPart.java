@@ -2,7 +2,9 @@ package sfo.agent.control;
 
 import akka.actor.typed.javadsl.ActorContext;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +20,8 @@ import sfo.protocol.peer.RemoteCommand;
 
 /** Runs the control socket outside the actor system, so that clients get a response while it restarts. */
 public final class ControlPart implements Part {
+    private static final Duration START = Duration.ofSeconds(8);
+
     private final Function<AgentContext, Supplier<Operations>> operations;
     private @Nullable ControlServer server;
     private List<PeerEndpoint<?>> endpoints = List.of();
@@ -41,10 +45,27 @@ public final class ControlPart implements Part {
                             caller + " is not a peer of " + agent.settings().appliance() + "\n");
         }));
         try {
-            server = ControlServer.start(agent.settings().socket(), supplier);
+            server = ControlServer.start(agent.settings().socket(), patient(supplier));
         } catch (IOException e) {
             throw new StartRefused("control socket " + agent.settings().socket() + ": " + e.getMessage(), e);
         }
+    }
+
+    /** The socket opens before the actors have started, and a command that arrives in between waits for them. */
+    private static Supplier<Operations> patient(Supplier<Operations> supplier) {
+        long deadline = System.nanoTime() + START.toNanos();
+        return () -> {
+            while (true) {
+                try {
+                    return supplier.get();
+                } catch (IllegalStateException starting) {
+                    if (System.nanoTime() - deadline > 0) {
+                        throw starting;
+                    }
+                    LockSupport.parkNanos(Duration.ofMillis(50).toNanos());
+                }
+            }
+        };
     }
 
     @Override

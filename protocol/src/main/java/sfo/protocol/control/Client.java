@@ -10,11 +10,13 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +32,14 @@ public final class Client {
     private static final int MAX_FRAME = 1 << 20;
     /** An agent says at once that it has a request. */
     private static final int TAKEN_MILLIS = 10_000;
+
+    /** How long to wait for an agent that systemd has just started. */
+    private static final long START_NANOS = 20_000_000_000L;
+
+    /** Where systemd keeps a link for each unit that runs, and the socket of the agent's unit. Tests replace them. */
+    Path units = Path.of("/run/systemd/units");
+
+    String serviceSocket = DEFAULT_SOCKET;
 
     private final List<String> words = new ArrayList<>();
     private final InputStream in;
@@ -135,17 +145,28 @@ public final class Client {
     }
 
     private SocketChannel connect() throws NoAgent {
-        try {
-            return SocketChannel.open(UnixDomainSocketAddress.of(Path.of(socket)));
-        } catch (InvalidPathException | IOException e) {
-            String why = String.valueOf(e.getMessage());
-            if (why.contains("ermission denied")) {
-                throw new NoAgent("cannot open the agent's socket " + socket + " (" + why
-                        + "). Run sfo as root or as the agent's user");
+        long deadline = System.nanoTime() + START_NANOS;
+        while (true) {
+            try {
+                return SocketChannel.open(UnixDomainSocketAddress.of(Path.of(socket)));
+            } catch (InvalidPathException | IOException e) {
+                String why = String.valueOf(e.getMessage());
+                if (why.contains("ermission denied")) {
+                    throw new NoAgent("cannot open the agent's socket " + socket + " (" + why
+                            + "). Run sfo as root or as the agent's user");
+                }
+                boolean service = socket.equals(serviceSocket) && Files.isDirectory(units);
+                boolean starting = service && Files.isSymbolicLink(units.resolve("invocation:sfo-agent.service"));
+                if (!starting || System.nanoTime() - deadline > 0) {
+                    String remedy = starting
+                            ? "Its service runs, but has not opened the socket. For the cause, run: journalctl -u sfo-agent"
+                            : "To start the agent, run: "
+                                    + (service ? "systemctl start sfo-agent" : "sfo agent --config FILE");
+                    throw new NoAgent("cannot connect to the agent at " + socket + " (" + why + "). " + remedy
+                            + ". If it uses another socket, pass --socket PATH or set SFO_SOCKET");
+                }
+                LockSupport.parkNanos(100_000_000);
             }
-            throw new NoAgent("cannot connect to the agent at " + socket + " (" + why
-                    + "). To start the agent, run: sfo agent --config FILE. If it uses another socket, pass"
-                    + " --socket PATH or set SFO_SOCKET");
         }
     }
 

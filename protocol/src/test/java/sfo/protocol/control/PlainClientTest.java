@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -57,6 +58,37 @@ class PlainClientTest {
 
         assertThat(client(socket, "", "status").run()).isEqualTo(6);
         assertThat(err.toString(StandardCharsets.UTF_8)).contains(socket).contains("sfo agent --config FILE");
+    }
+
+    private Client ofService(Path socket) {
+        Client client = client(socket.toString(), "", "status");
+        client.units = folder;
+        client.serviceSocket = socket.toString();
+        return client;
+    }
+
+    @Test
+    void aStoppedServiceIsStartedWithSystemctl() throws Exception {
+        assertThat(ofService(folder.resolve("a.sock")).run()).isEqualTo(6);
+        assertThat(err.toString(StandardCharsets.UTF_8)).contains("systemctl start sfo-agent");
+    }
+
+    @Test
+    void waitsForAServiceThatIsStarting() throws Exception {
+        Path socket = folder.resolve("a.sock");
+        Files.createSymbolicLink(folder.resolve("invocation:sfo-agent.service"), Path.of("id"));
+        FutureTask<Integer> exit = new FutureTask<>(ofService(socket)::run);
+        Thread thread = new Thread(exit);
+        thread.start();
+        while (thread.isAlive() && thread.getState() != Thread.State.TIMED_WAITING) {
+            Thread.onSpinWait();
+        }
+
+        assertThat(exit).isNotDone();
+        try (ServerSocketChannel server = listen(socket)) {
+            assertThat(serve(server, "{\"exit\":0}\n")).contains("status");
+            assertThat(exit.get()).isZero();
+        }
     }
 
     @Test
