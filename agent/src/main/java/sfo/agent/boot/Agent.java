@@ -203,6 +203,10 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
         systems.joined(Optional.empty());
     }
 
+    void beforeStop() {
+        parts.forEach(Part::beforeStop);
+    }
+
     /** Stops the actors, parts and hello endpoint, and releases the lock. The groups stop only at a system shutdown. */
     @Override
     public void close() {

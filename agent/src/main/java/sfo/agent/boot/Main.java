@@ -149,6 +149,7 @@ public final class Main implements Runnable {
 
     private static void end(Agent agent) {
         log.info("ends");
+        agent.beforeStop();
         agent.close();
         log.info("ended");
         // a service manager is told that this was no failure: the JVM alone would exit with 143

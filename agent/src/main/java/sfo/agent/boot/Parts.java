@@ -26,7 +26,8 @@ final class Parts {
     private Parts() {}
 
     static List<Part> of(Settings settings) {
-        GroupsPart groups = new GroupsPart(host(settings));
+        Host host = host(settings);
+        GroupsPart groups = new GroupsPart(host);
         JoinPart join = new JoinPart();
         Monitor monitor = new Monitor(settings);
         // One instance, because operations remember what is in progress.
@@ -39,7 +40,12 @@ final class Parts {
                 return local;
             };
         };
-        return List.of(groups, join, new ControlPart(operations), new MonitoringPart(monitor, operations));
+        return List.of(
+                groups,
+                join,
+                new ControlPart(operations),
+                new MonitoringPart(monitor, operations),
+                new ShutdownHandover(host, operations));
     }
 
     private static Host host(Settings settings) {

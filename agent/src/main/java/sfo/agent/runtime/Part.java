@@ -38,6 +38,9 @@ public interface Part extends AutoCloseable {
         return List.of();
     }
 
+    /** Called once when the agent is told to stop, while its actors still run. May block at a system shutdown. */
+    default void beforeStop() {}
+
     /**
      * Called once when the agent stops, after its actors and in reverse order. Unless the operating system is shutting
      * down, it returns within a second and does not touch what is served.

@@ -1,0 +1,93 @@
+package sfo.agent.boot;
+
+import akka.actor.typed.javadsl.ActorContext;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.agent.operations.Operations;
+import sfo.agent.rules.readiness.MaintenanceRules;
+import sfo.agent.runtime.AgentContext;
+import sfo.agent.runtime.Part;
+import sfo.ops.api.Call;
+import sfo.ops.api.Host;
+import sfo.ops.api.HostException;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.GroupDefinition;
+
+/**
+ * Moves the groups that have automatic failover away when the operating system shuts down. The standby would take them
+ * over anyway, but later, and as a failover that counts towards its limit. A group that stays is stopped as usual.
+ */
+final class ShutdownHandover implements Part {
+    private static final Logger LOG = LoggerFactory.getLogger(ShutdownHandover.class);
+    private static final Requests.Operator OPERATOR = new Requests.Operator(0, "system shutdown", "");
+    /** For all groups together. It leaves most of the unit's stop timeout for unmounting. */
+    private static final Duration LIMIT = Duration.ofSeconds(90);
+
+    private final Host host;
+    private final Function<AgentContext, Supplier<Operations>> operations;
+    private Optional<AgentContext> agent = Optional.empty();
+
+    ShutdownHandover(Host host, Function<AgentContext, Supplier<Operations>> operations) {
+        this.host = host;
+        this.operations = operations;
+    }
+
+    @Override
+    public void open(AgentContext opened) {
+        agent = Optional.of(opened);
+    }
+
+    @Override
+    public void start(ActorContext<?> context, AgentContext opened) {
+        // It has no actors.
+    }
+
+    @Override
+    public void beforeStop() {
+        try {
+            if (agent.isPresent() && host.isShuttingDown(Call.within(Duration.ofSeconds(5)))) {
+                handOver(operations.apply(agent.get()).get(), Call.within(LIMIT));
+            }
+        } catch (HostException | ExecutionException | TimeoutException | RuntimeException e) {
+            LOG.warn("system shutdown: cannot hand the groups over: {}", e.toString());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private static void handOver(Operations operations, Call call)
+            throws ExecutionException, InterruptedException, TimeoutException {
+        Views.StatusView status = await(operations.appliance().status(), call);
+        for (Views.GroupView view : status.groups()) {
+            GroupDefinition group = view.definition();
+            Optional<String> to = MaintenanceRules.destinations(group, status.appliance()).stream()
+                    .findFirst()
+                    .filter(any -> view.servedHere() && group.autoFailover().isPresent());
+            if (to.isPresent()) {
+                Answer answer =
+                        await(operations.moves().move(group.name(), to.get(), false, OPERATOR, news -> {}), call);
+                if (answer.exit() == ExitCode.DONE) {
+                    LOG.info("system shutdown: group {} has moved to {}", group.name(), to.get());
+                } else {
+                    LOG.warn("system shutdown: group {} stays: {} {}", group.name(), answer.text(), answer.reasons());
+                }
+            }
+        }
+    }
+
+    private static <T> T await(CompletionStage<T> stage, Call call)
+            throws ExecutionException, InterruptedException, TimeoutException {
+        return stage.toCompletableFuture().get(call.left().toMillis(), TimeUnit.MILLISECONDS);
+    }
+}
