@@ -3,6 +3,7 @@ package sfo.protocol.control;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Reason;
 
 /**
@@ -27,6 +28,11 @@ public record Answer(ExitCode exit, String text, List<Reason> reasons, Optional<
 
     public static Answer of(ExitCode exit, String text) {
         return new Answer(exit, text, List.of(), Optional.empty());
+    }
+
+    /** For arguments that break a rule. */
+    public static Answer invalid(Throwable error) {
+        return new Answer(ExitCode.USAGE, String.valueOf(error.getMessage()), Invalid.reasons(error), Optional.empty());
     }
 
     public Answer besides(List<Reason> more) {

@@ -258,9 +258,10 @@ public enum ReasonCode {
             "Stop the process or unmount what is named",
             Weight.BLOCKS),
     NOT_FOUND(
-            Area.STORAGE,
-            "A volume that matches a saved pattern is absent here",
-            "Check `sfo cdp found` and restore the resource",
+            Area.COMMANDS,
+            "The named object does not exist. As a warning: a volume that matches a saved pattern is absent here",
+            "Check the name. For a pattern, check `sfo cdp found` and restore the resource",
+            Weight.BLOCKS,
             Weight.WARNS),
     NOT_LOOKED_AT(
             Area.STORAGE,
@@ -409,6 +410,11 @@ public enum ReasonCode {
             "A share or LUN is broken on the volume, or a resource was skipped",
             "[Repair or remove it](runbook.md#a-share-or-lun-is-offline). After `--skip`, run `sfo resume`",
             Weight.WARNS),
+    SHARE_UNWRITABLE(
+            Area.HOST,
+            "Only root can write to the directory of a writable share, and no client acts as root",
+            "Change the directory's owner or mode, or make the share read-only",
+            Weight.WARNS),
     SHARE_EXPOSED(
             Area.HOST,
             "A share exposes the files of a more restricted share",
@@ -489,7 +495,12 @@ public enum ReasonCode {
             Area.BACKUPS,
             "The source lost its backups, and only one from before the loss contains the group",
             "Run `sfo backup now` on its source",
-            Weight.WARNS);
+            Weight.WARNS),
+    ALREADY_EXISTS(
+            Area.COMMANDS,
+            "The group, volume, share, target, user, unit or auto-service to create exists",
+            "Change the existing one, or choose another name",
+            Weight.BLOCKS);
 
     /** A section of the manual's page. */
     public enum Area {
@@ -498,7 +509,8 @@ public enum ReasonCode {
         STORAGE("Storage"),
         HOST("Host and servers"),
         AUTO_SERVICES("Auto-services"),
-        BACKUPS("Config backups");
+        BACKUPS("Config backups"),
+        COMMANDS("Arguments of commands");
 
         private final String title;
 

@@ -155,7 +155,7 @@ public abstract class Subcommand implements Callable<Integer> {
     /** @throws Invalid if this appliance knows no group of that name */
     public final GroupDefinition known(String group) {
         return definition(group)
-                .orElseThrow(() -> new Invalid(
+                .orElseThrow(() -> Invalid.notFound(
                         "group",
                         group,
                         oneOf(groups().stream().map(g -> g.definition().name()).toList(), "sfo group create")));
@@ -178,7 +178,7 @@ public abstract class Subcommand implements Callable<Integer> {
 
     private static String volume(String name, List<String> there) {
         if (!there.contains(name)) {
-            throw new Invalid("volume", name, oneOf(there, "sfo cdp create"));
+            throw Invalid.notFound("volume", name, oneOf(there, "sfo cdp create"));
         }
         return name;
     }

@@ -112,7 +112,7 @@ final class AutoCommands extends CommandGroup {
                 List<String> there = all.stream()
                         .map(v -> v.group() + " " + v.service().name())
                         .toList();
-                throw new Invalid("auto-service", String.join(" ", words), oneOf(there, "sfo auto create"));
+                throw Invalid.notFound("auto-service", String.join(" ", words), oneOf(there, "sfo auto create"));
             }
             return fitting.get(0);
         }

@@ -65,7 +65,7 @@ public final class CdpCommands extends CommandGroup {
                             .map(v -> new Found(g, v.name())))
                     .toList();
             if (fitting.size() != 1) {
-                throw new Invalid("volume", text, oneOf(there, "sfo cdp create"));
+                throw Invalid.notFound("volume", text, oneOf(there, "sfo cdp create"));
             }
             return fitting.get(0);
         }
@@ -112,7 +112,7 @@ public final class CdpCommands extends CommandGroup {
                             || (isGroup && row.name().startsWith(name + "/")))
                     .toList();
             if (shown.isEmpty() && name != null && !isGroup) {
-                throw new Invalid(
+                throw Invalid.notFound(
                         "volume",
                         name,
                         oneOf(all.stream().map(MirrorTable.Row::name).toList(), "sfo cdp create"));

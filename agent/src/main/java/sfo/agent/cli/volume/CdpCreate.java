@@ -205,7 +205,7 @@ final class CdpCreate extends Subcommand {
         GroupDefinition group = known(full.substring(0, slash));
         String volume = Names.name("volume", full.substring(slash + 1));
         if (group.volume(volume).isPresent()) {
-            throw new Invalid("volume", full, "a name that is not yet used in group " + group.name());
+            throw Invalid.exists("volume", full, "a name that is not yet used in group " + group.name());
         }
         EngineRules.Choice choice = EngineRules.forVolume(
                 typedEngine,

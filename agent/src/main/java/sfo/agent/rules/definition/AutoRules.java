@@ -38,7 +38,8 @@ public final class AutoRules {
     /** @throws Invalid if it makes no sense in this group */
     public static GroupDefinition with(GroupDefinition d, AutoService made) {
         if (d.service(made.name()).isPresent()) {
-            throw new Invalid("auto-service", made.name(), "a name that group " + d.name() + " does not already use");
+            throw Invalid.exists(
+                    "auto-service", made.name(), "a name that group " + d.name() + " does not already use");
         }
         Volume volume = d.volume(made.volume()).orElseThrow(() -> DefinitionRules.noVolume(d, made.volume()));
         List<FileSystem> able = able(made, volume);
@@ -96,7 +97,7 @@ public final class AutoRules {
 
     public static AutoService need(GroupDefinition d, String name) {
         return d.service(name)
-                .orElseThrow(() -> new Invalid(
+                .orElseThrow(() -> Invalid.notFound(
                         "auto-service",
                         name,
                         d.services().isEmpty()

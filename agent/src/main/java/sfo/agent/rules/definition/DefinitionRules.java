@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -272,7 +273,7 @@ public final class DefinitionRules {
     public static GroupDefinition withRebuilt(GroupDefinition d, Requests.MembersChange c) {
         String member = c.in().orElseThrow();
         if (!d.members().contains(member)) {
-            throw new Invalid("member", member, "one of " + String.join(", ", d.members()));
+            throw Invalid.notFound("member", member, "one of " + String.join(", ", d.members()));
         }
         needKnownParts(d, c);
         return joined(d, c, member);
@@ -280,7 +281,7 @@ public final class DefinitionRules {
 
     private static void mayJoin(GroupDefinition d, Requests.MembersChange c, String in) {
         if (d.members().contains(in)) {
-            throw new Invalid(
+            throw Invalid.exists(
                     "member", in, "an appliance that is not already a member (" + String.join(", ", d.members()) + ")");
         }
         if (d.witnesses().contains(in)) {
@@ -319,7 +320,7 @@ public final class DefinitionRules {
 
     private static void mayLeave(GroupDefinition d, String out, String holder) {
         if (!d.members().contains(out)) {
-            throw new Invalid("member", out, "one of " + String.join(", ", d.members()));
+            throw Invalid.notFound("member", out, "one of " + String.join(", ", d.members()));
         }
         if (out.equals(holder)) {
             throw new Invalid("member", out, "a standby; make another member the active appliance first");
@@ -393,15 +394,47 @@ public final class DefinitionRules {
             }
             Share share = n.as(++id);
             if (!names.add(ImportRules.key(share))) {
-                throw new Invalid(n.protocol() + " share", n.name(), "a name that is not already in use");
+                throw Invalid.exists(n.protocol() + " share", n.name(), "a name that is not already in use");
             }
             shares.add(share);
         }
         return ShareLimits.sendable(NfsExports.checked(d.withShares(List.copyOf(shares))));
     }
 
-    static Invalid noVolume(GroupDefinition d, String volume) {
-        return new Invalid(
+    /**
+     * Replaces the shares that have the names of {@code changed}, and adds the others. A share keeps its ID unless it gets
+     * another directory, because NFS file handles contain the ID.
+     */
+    public static GroupDefinition withReplacedShares(GroupDefinition d, List<Share> changed, List<Share> removed) {
+        Map<String, Share> shares = new LinkedHashMap<>();
+        d.shares().forEach(share -> shares.put(ImportRules.key(share), share));
+        removed.forEach(share -> shares.remove(ImportRules.key(share)));
+        List<Requests.NewShare> added = new ArrayList<>();
+        for (Share share : changed) {
+            Requests.NewShare asked = new Requests.NewShare(
+                    share.name(),
+                    share.protocol(),
+                    share.volume(),
+                    share.path(),
+                    share.readOnly(),
+                    share.guest(),
+                    share.clients(),
+                    share.options());
+            Share former = shares.get(ImportRules.key(share));
+            if (former != null
+                    && former.volume().equals(share.volume())
+                    && former.directory().equals(share.directory())) {
+                shares.put(ImportRules.key(share), asked.as(former.id()));
+            } else {
+                shares.remove(ImportRules.key(share));
+                added.add(asked);
+            }
+        }
+        return withShares(d.withShares(List.copyOf(shares.values())), added);
+    }
+
+    public static Invalid noVolume(GroupDefinition d, String volume) {
+        return Invalid.notFound(
                 "volume",
                 volume,
                 d.volumes().isEmpty()
@@ -440,7 +473,7 @@ public final class DefinitionRules {
     private static int need(GroupDefinition d, Share.Protocol protocol, String name) {
         int at = find(d.shares(), protocol, name);
         if (at < 0) {
-            throw new Invalid(
+            throw Invalid.notFound(
                     protocol + " share",
                     name,
                     "one of "
@@ -466,7 +499,7 @@ public final class DefinitionRules {
     /** The new volume as it will be: backing where none is given. */
     private static Volume volume(GroupDefinition d, Requests.NewVolume n, int port) {
         if (d.volume(n.name()).isPresent()) {
-            throw new Invalid("volume", n.name(), "a name that is not already in use in group " + d.name());
+            throw Invalid.exists("volume", n.name(), "a name that is not already in use in group " + d.name());
         }
         Map<String, String> backing = new HashMap<>();
         for (String member : d.members()) {

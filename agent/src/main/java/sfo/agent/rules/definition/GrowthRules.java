@@ -50,7 +50,7 @@ public final class GrowthRules {
         return luns.stream()
                 .filter(lun -> lun.number() == number)
                 .findFirst()
-                .orElseThrow(() -> new Invalid(
+                .orElseThrow(() -> Invalid.notFound(
                         "LUN",
                         number,
                         "one of "

@@ -81,7 +81,7 @@ public final class TargetRules {
         IscsiTarget was = need(d, c.name());
         for (int number : c.removed()) {
             if (was.luns().stream().noneMatch(l -> l.number() == number)) {
-                throw new Invalid("LUN", number, "one of " + numbers(was));
+                throw Invalid.notFound("LUN", number, "one of " + numbers(was));
             }
         }
         List<Lun> kept = was.luns().stream()
@@ -130,7 +130,8 @@ public final class TargetRules {
     private static void free(GroupDefinition d, IscsiTarget target) {
         for (IscsiTarget other : d.targets()) {
             if (other.name().equals(target.name())) {
-                throw new Invalid("target", target.name(), "a name that group " + d.name() + " does not already use");
+                throw Invalid.exists(
+                        "target", target.name(), "a name that group " + d.name() + " does not already use");
             }
             if (other.iqn().equals(target.iqn())) {
                 throw new Invalid(
@@ -183,7 +184,7 @@ public final class TargetRules {
         return d.targets().stream()
                 .filter(t -> t.name().equals(name))
                 .findFirst()
-                .orElseThrow(() -> new Invalid(
+                .orElseThrow(() -> Invalid.notFound(
                         "target",
                         name,
                         d.targets().isEmpty()

@@ -22,7 +22,7 @@ public final class UnitRules {
                 .filter(other -> other.units().contains(unit))
                 .findFirst()
                 .ifPresent(other -> {
-                    throw new Invalid(
+                    throw Invalid.exists(
                             "unit", unit, "a unit that belongs to no group, but it belongs to " + other.name());
                 });
         return group.withUnits(Stream.concat(group.units().stream(), Stream.of(Names.unit(unit)))
@@ -31,7 +31,7 @@ public final class UnitRules {
 
     public static GroupDefinition without(GroupDefinition group, String unit) {
         if (!group.units().contains(unit)) {
-            throw new Invalid(
+            throw Invalid.notFound(
                     "unit",
                     unit,
                     group.units().isEmpty()

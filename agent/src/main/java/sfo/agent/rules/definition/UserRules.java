@@ -133,7 +133,7 @@ public final class UserRules {
                     "a group with a volume to store the passwords; to create one, run: sfo cdp create");
         }
         if (group.users().stream().anyMatch(user -> user.name().equalsIgnoreCase(name))) {
-            throw new Invalid(
+            throw Invalid.exists(
                     "user",
                     name,
                     "a name that group " + group.name() + " does not already have; to list them, run: sfo user list "
@@ -164,7 +164,7 @@ public final class UserRules {
         return group.users().stream()
                 .filter(user -> user.name().equals(name))
                 .findFirst()
-                .orElseThrow(() -> new Invalid(
+                .orElseThrow(() -> Invalid.notFound(
                         "user",
                         name,
                         "a user of group " + group.name() + "; to list them, run: sfo user list " + group.name()));

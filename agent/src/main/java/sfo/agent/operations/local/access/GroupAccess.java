@@ -19,11 +19,11 @@ import sfo.agent.rules.member.core.Answers;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.runtime.AgentContext;
 import sfo.protocol.control.Answer;
-import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Progress;
 import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 
@@ -166,7 +166,7 @@ public final class GroupAccess {
             try {
                 then = change.apply(now);
             } catch (IllegalArgumentException e) {
-                return CompletableFuture.completedFuture(Answer.of(ExitCode.USAGE, String.valueOf(e.getMessage())));
+                return CompletableFuture.completedFuture(Answer.invalid(e));
             }
             return prerequisites.guard(now, then, () -> next.apply(now));
         });
@@ -199,11 +199,11 @@ public final class GroupAccess {
     }
 
     public static Answer unknown(String group, List<String> known) {
-        return Answer.of(
-                ExitCode.USAGE,
-                "group \"" + group + "\": expected "
-                        + (known.isEmpty()
-                                ? "an existing group, but there are none; run: sfo group create"
-                                : "one of " + String.join(", ", known)));
+        return Answer.invalid(Invalid.notFound(
+                "group",
+                group,
+                known.isEmpty()
+                        ? "an existing group, but there are none; run: sfo group create"
+                        : "one of " + String.join(", ", known)));
     }
 }

@@ -40,7 +40,7 @@ public final class MemberChanges {
             try {
                 after = DefinitionRules.withMembers(before, c, access.self());
             } catch (IllegalArgumentException e) {
-                return CompletableFuture.completedFuture(Answer.of(ExitCode.USAGE, String.valueOf(e.getMessage())));
+                return CompletableFuture.completedFuture(Answer.invalid(e));
             }
             return access.survey(after.on(after.terms()).voters().stream().toList())
                     .thenCompose(surveys -> {

@@ -19,7 +19,6 @@ import sfo.agent.rules.definition.AutoRules;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.protocol.control.Answer;
-import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.control.Views;
@@ -99,7 +98,7 @@ public final class LocalServices implements ServiceOperations {
             try {
                 AutoRules.need(s.state().definition().orElseThrow(), name);
             } catch (Invalid e) {
-                return CompletableFuture.completedFuture(Answer.of(ExitCode.USAGE, String.valueOf(e.getMessage())));
+                return CompletableFuture.completedFuture(Answer.invalid(e));
             }
             CompletableFuture<Answer> reply = new CompletableFuture<>();
             part.registry().tell(new Groups.ToServices(new Services.RunNow(group, name, reply)));

@@ -15,7 +15,6 @@ import sfo.agent.rules.definition.DefinitionRules;
 import sfo.agent.rules.definition.ManagedDrbdRules;
 import sfo.agent.runtime.AgentContext;
 import sfo.protocol.control.Answer;
-import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
@@ -195,7 +194,7 @@ final class DrbdPlanning {
     }
 
     private static CompletionStage<Answer> usage(IllegalArgumentException e) {
-        return completedFuture(Answer.of(ExitCode.USAGE, String.valueOf(e.getMessage())));
+        return completedFuture(Answer.invalid(e));
     }
 
     static CompletionStage<Answer> refused(List<Reason> reasons) {

@@ -126,7 +126,7 @@ public final class LocalVolumes implements VolumeOperations {
         try {
             volumes = DefinitionRules.volumes(group, known, n.volumes());
         } catch (IllegalArgumentException e) {
-            return CompletableFuture.completedFuture(Answer.of(ExitCode.USAGE, String.valueOf(e.getMessage())));
+            return CompletableFuture.completedFuture(Answer.invalid(e));
         }
         return checkAndCreate(n, s, volumes, by, progress)
                 .thenCompose(answer -> answer.exit() != ExitCode.DONE || n.keepData() || volumes.size() != 1
@@ -277,12 +277,7 @@ public final class LocalVolumes implements VolumeOperations {
             GroupDefinition definition = s.state().definition().orElseThrow();
             Optional<Volume> volume = definition.volume(name);
             if (volume.isEmpty()) {
-                return CompletableFuture.completedFuture(Answer.of(
-                        ExitCode.USAGE,
-                        "volume \"" + name + "\": expected one of "
-                                + definition.volumes().stream()
-                                        .map(Volume::name)
-                                        .toList()));
+                return CompletableFuture.completedFuture(Answer.invalid(DefinitionRules.noVolume(definition, name)));
             }
             if (verb != Requests.VolumeVerb.DESTROY && !volume.get().kind().hasReplica()) {
                 return CompletableFuture.completedFuture(Answer.of(

@@ -11,6 +11,7 @@ import sfo.agent.group.Failures;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.operations.local.access.Discovery;
 import sfo.agent.operations.local.access.GroupAccess;
+import sfo.agent.rules.definition.DefinitionRules;
 import sfo.agent.rules.definition.ManagedDrbdRules;
 import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.member.core.OperatorRequest;
@@ -35,8 +36,8 @@ record VolumeConversion(GroupsPart part, GroupAccess access, Replicas replicas, 
             GroupDefinition definition = known.state().definition().orElseThrow();
             Optional<Volume> volume = definition.volume(name);
             if (refused.isPresent() || volume.isEmpty()) {
-                return completedFuture(refused.orElseGet(
-                        () -> Answer.of(ExitCode.USAGE, "group " + group + " has no volume \"" + name + "\"")));
+                return completedFuture(
+                        refused.orElseGet(() -> Answer.invalid(DefinitionRules.noVolume(definition, name))));
             }
             if (volume.get().managedDrbd().isPresent()) {
                 return isConverting(group, volume.get())

@@ -14,7 +14,6 @@ import sfo.agent.rules.member.serving.ResumeMachine;
 import sfo.agent.rules.member.serving.Sagas;
 import sfo.agent.rules.member.serving.ServiceMonitor;
 import sfo.protocol.control.Answer;
-import sfo.protocol.control.ExitCode;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.peer.GroupMessage;
 
@@ -81,7 +80,7 @@ public final class ChangeMachine {
         try {
             changed = request.change().apply(current);
         } catch (IllegalArgumentException refused) {
-            operation.finish(Answer.of(ExitCode.USAGE, String.valueOf(refused.getMessage())));
+            operation.finish(Answer.invalid(refused));
             return;
         }
         if (!context.isActive()) {

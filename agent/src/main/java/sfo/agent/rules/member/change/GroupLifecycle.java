@@ -16,6 +16,7 @@ import sfo.protocol.events.GroupEvent;
 import sfo.protocol.events.SagaEvent;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.peer.GroupMessage;
 
 /** Creates a group on its home appliance, and destroys it on the active one. */
@@ -35,8 +36,12 @@ public final class GroupLifecycle {
     public void create(OperatorRequest.Create request) {
         GroupDefinition definition = request.definition();
         if (context.exists()) {
-            operation.refuse("group \"" + context.group()
-                    + "\" already exists. No changes were made. To see it, run: sfo group show " + context.group());
+            operation.finish(Answer.refused(
+                    "group \"" + context.group()
+                            + "\" already exists. No changes were made. To see it, run: sfo group show "
+                            + context.group(),
+                    List.of(ReasonCode.ALREADY_EXISTS.blocks(
+                            "group " + context.group() + " already exists", "choose another name"))));
         } else if (!definition.home().equals(context.self())) {
             operation.refuse("cannot create group " + context.group()
                     + ": a group must be created on its home appliance. No changes were made. Run the command on "
