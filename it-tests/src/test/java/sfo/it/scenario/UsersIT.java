@@ -91,6 +91,12 @@ class UsersIT extends AdminScenario {
                 .isEqualTo(2);
         assertThat(shell("a", "ls " + TANK + "/two")).isEqualTo("deep\n");
         assertThat(highestId()).isEqualTo(removed + 2);
+
+        expect(0, "a", "share create demo fresh --smb --guest --path fresh --create-directories");
+        shell("a", "setpriv --reuid 65534 --regid 65534 --clear-groups test -w " + TANK + "/fresh");
+        assertThat(expect(0, "a", "check demo").codes()).doesNotContain("SHARE-UNWRITABLE");
+        shell("a", "chmod 755 " + TANK + "/fresh");
+        assertThat(expect(0, "a", "check demo").codes()).contains("SHARE-UNWRITABLE");
     }
 
     @Test

@@ -5,18 +5,29 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.attribute.UserPrincipalLookupService;
+import java.nio.file.attribute.UserPrincipalNotFoundException;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import sfo.protocol.model.Share;
 
-/** Creates the directories of new shares. */
+/** Creates the directories of new shares, so that the clients of a writable share can write to them. */
 final class MissingDirectories {
+    private static final Pattern ONE_NAME = Pattern.compile("[A-Za-z_][\\w.-]*");
+    private static final int EVERYONE = 0777;
+    private static final int GROUP_INHERITED = 02775;
+
     private MissingDirectories() {}
 
     /** Does not follow symbolic links, which a client may have put on the volume. */
     static void create(List<Share> shares, Function<String, Path> mountPoints) throws HostException {
-        for (Share share : shares) {
+        // A writable share decides about a directory that it has in common with a read-only one.
+        for (Share share :
+                shares.stream().sorted(Comparator.comparing(Share::readOnly)).toList()) {
             Path directory = mountPoints.apply(share.volume());
             if (Files.isDirectory(directory.resolve(share.directory()))) {
                 continue;
@@ -37,6 +48,37 @@ final class MissingDirectories {
                     throw new HostException("share " + share.name() + ": cannot create " + directory + ": " + e, e);
                 }
             }
+            try {
+                if (share.takesWrites()) {
+                    makeWritable(share, directory);
+                }
+            } catch (IOException e) {
+                throw new HostException("share " + share.name() + ": cannot make " + directory + " writable: " + e, e);
+            }
         }
+    }
+
+    /** Without a single local user or group that all writers have, the share's own rules decide who can write. */
+    private static void makeWritable(Share share, Path directory) throws IOException {
+        String admitted = share.options().getOrDefault("valid users", "").strip();
+        String user = share.options().getOrDefault("force user", admitted);
+        String group =
+                share.options().getOrDefault("force group", admitted.matches("[@+].*") ? admitted.substring(1) : "");
+        PosixFileAttributeView attributes =
+                Files.getFileAttributeView(directory, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
+        UserPrincipalLookupService accounts = directory.getFileSystem().getUserPrincipalLookupService();
+        int mode = EVERYONE;
+        try {
+            if (ONE_NAME.matcher(user).matches()) {
+                attributes.setOwner(accounts.lookupPrincipalByName(user));
+                return;
+            } else if (ONE_NAME.matcher(group).matches()) {
+                attributes.setGroup(accounts.lookupPrincipalByGroupName(group));
+                mode = GROUP_INHERITED;
+            }
+        } catch (UserPrincipalNotFoundException ofADomain) {
+            mode = EVERYONE;
+        }
+        Files.setAttribute(directory, "unix:mode", mode, LinkOption.NOFOLLOW_LINKS);
     }
 }

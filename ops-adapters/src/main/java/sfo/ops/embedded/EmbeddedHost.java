@@ -32,6 +32,7 @@ import sfo.ops.volume.Mirror;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Share;
 import sfo.protocol.plan.Resource;
 
 /**
@@ -208,6 +209,11 @@ public final class EmbeddedHost implements Host, AutoCloseable {
     @Override
     public FenceDevices fences() {
         return fences;
+    }
+
+    @Override
+    public void createShareDirectories(GroupDefinition group, List<Share> shares) {
+        // Its servers create them.
     }
 
     /** A name, not a folder: what is mounted there lies in the world. */

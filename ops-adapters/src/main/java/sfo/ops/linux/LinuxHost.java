@@ -53,6 +53,7 @@ import sfo.ops.share.AnsweringSharesAdapter;
 import sfo.ops.share.ServerFindings;
 import sfo.ops.share.ShareChecks;
 import sfo.ops.share.StartedAtBoot;
+import sfo.ops.share.UnwritableShares;
 import sfo.ops.share.nfs.KernelNfsAdapter;
 import sfo.ops.share.nfs.NfsFindings;
 import sfo.ops.share.nfs.NfsServerAdapter;
@@ -338,6 +339,7 @@ public final class LinuxHost implements Host, AutoCloseable {
     public List<Reason> probeServers(GroupDefinition group, Call call) throws HostException {
         List<Reason> found = new ArrayList<>(
                 new ServerFindings(servers).of(group, mounts(group).values()));
+        found.addAll(UnwritableShares.of(group.shares(), mounts(group)));
         found.addAll(ReservationFindings.of(group, this::mountPoint, call));
         return found;
     }

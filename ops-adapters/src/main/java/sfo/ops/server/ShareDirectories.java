@@ -46,7 +46,8 @@ public final class ShareDirectories {
             }
             if (!Files.isDirectory(folder)) {
                 throw new HostException("share " + share.name() + ": " + folder
-                        + " is not a directory; to create it, run: mkdir -p " + ShellWord.of(folder.toString()));
+                        + " is not a directory; for a new share, add --create-directories; otherwise, run: mkdir -p "
+                        + ShellWord.of(folder.toString()));
             }
         }
     }

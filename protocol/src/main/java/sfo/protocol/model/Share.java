@@ -43,6 +43,11 @@ public record Share(
         }
     }
 
+    /** Whether any client may write to the {@link #directory} itself. */
+    public boolean takesWrites() {
+        return (!readOnly || options.containsKey("write list")) && !path.contains("%");
+    }
+
     /** The shared directory, relative to the volume's root. For a path such as {@code homes/%S}, its fixed part. */
     public String directory() {
         if (path.isEmpty()) {

@@ -91,7 +91,7 @@ final class ShareCommands extends CommandGroup {
                     .filter(s -> s.name().equals(name))
                     .toList();
             if (named.isEmpty()) {
-                throw new Invalid(
+                throw Invalid.notFound(
                         "share",
                         name,
                         oneOf(
@@ -132,6 +132,11 @@ final class ShareCommands extends CommandGroup {
 
         @Option(names = "--read-only", description = "Make the share read-only.")
         boolean readOnly;
+
+        @Option(
+                names = "--create-directories",
+                description = "Create the directory if it is missing, writable for the share's users.")
+        boolean createDirectories;
 
         @Option(names = "--guest", description = "Allow access without a user name and password.")
         boolean guest;
@@ -178,7 +183,8 @@ final class ShareCommands extends CommandGroup {
             return session()
                     .await(operations()
                             .shares()
-                            .createShares(new Requests.NewShares(group, List.of(share)), operator()));
+                            .createShares(
+                                    new Requests.NewShares(group, List.of(share), createDirectories), operator()));
         }
     }
 

@@ -4,9 +4,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -76,7 +74,7 @@ final class ShareImport extends Subcommand {
 
     @Option(
             names = "--create-directories",
-            description = "Create the directories that are missing, empty and owned by root.")
+            description = "Create the directories that are missing, writable for the users of a writable share.")
     boolean createDirectories;
 
     @Option(
@@ -167,29 +165,29 @@ final class ShareImport extends Subcommand {
     protected String render(Object body) {
         Import.View view = (Import.View) body;
         Table taken = new Table("");
-        Map<String, List<String>> warned = new LinkedHashMap<>();
+        LikeMessages warned = new LikeMessages();
+        LikeMessages lost = new LikeMessages();
         Table left = new Table("");
         if (!view.shares().isEmpty()) {
             taken.row("OLD PATH", "SHARE", "TYPE", "VOLUME", "PATH", "ACCESS", "CLIENTS");
         }
         for (Import.Taken one : view.shares()) {
             ShareCommands.row(taken, one.path(), one.share().as(1));
-            for (String warning : one.warnings()) {
-                warned.computeIfAbsent(warning, key -> new ArrayList<>())
-                        .add(one.share().name());
-            }
+            one.warnings().forEach(warning -> warned.add(one.share().name(), warning));
             if (!one.lost().isEmpty()) {
-                left.row(one.share().name(), "imported without " + String.join("; ", one.lost()));
+                lost.add(one.share().name(), "imported without " + String.join("; ", one.lost()));
             }
         }
+        lost.forEach(verbose, left::row);
         view.skipped().forEach(one -> left.row(one.what(), one.why()));
         int width = session().console.width();
         String rest = left.text(width);
         String title = "\nNot imported (to add a share manually, run: sfo share create):\n";
         Table warnings = new Table("");
-        warned.forEach((warning, shares) -> warnings.row("warning:", String.join(", ", shares) + ": " + warning));
+        warned.forEach(verbose, (shares, warning) -> warnings.row("warning:", shares + ": " + warning));
+        String cautions = warnings.text(width);
         return taken.text(width)
-                + (warned.isEmpty() ? "" : "\n" + warnings.text(width))
+                + (cautions.isEmpty() ? "" : "\n" + cautions)
                 + (rest.isEmpty() ? "" : title + rest)
                 + missing(view.missingDirectories());
     }

@@ -1,0 +1,54 @@
+package sfo.ops.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import sfo.protocol.model.Share;
+
+class MissingDirectoriesTest {
+    @TempDir
+    Path volume;
+
+    /** Returns the mode of the new directory, in octal. */
+    private String create(String path, boolean readOnly, Map<String, String> options)
+            throws HostException, IOException {
+        Share share = new Share("s", Share.Protocol.SMB, "tank", path, readOnly, false, List.of(), 1, options);
+        MissingDirectories.create(List.of(share), name -> volume);
+        return mode(share.directory());
+    }
+
+    private String mode(String path) throws IOException {
+        return Integer.toOctalString((int) Files.getAttribute(volume.resolve(path), "unix:mode") & 07777);
+    }
+
+    @Test
+    void theModeSuitsTheSharesUsers() throws Exception {
+        PosixFileAttributes own = Files.readAttributes(volume, PosixFileAttributes.class);
+
+        assertThat(create("open/deep", false, Map.of())).isEqualTo("777");
+        assertThat(mode("open")).isEqualTo("755");
+        assertThat(create("read", true, Map.of())).isEqualTo("755");
+        assertThat(create("homes/%S", false, Map.of())).isEqualTo("755");
+        assertThat(create("user", false, Map.of("valid users", own.owner().getName())))
+                .isEqualTo("755");
+        assertThat(create(
+                        "group", false, Map.of("valid users", "@" + own.group().getName())))
+                .isEqualTo("2775");
+        assertThat(create("domain", false, Map.of("valid users", "@no-such-group")))
+                .isEqualTo("777");
+    }
+
+    @Test
+    void anExistingDirectoryKeepsItsMode() throws Exception {
+        create("docs", true, Map.of());
+
+        assertThat(create("docs", false, Map.of())).isEqualTo("755");
+    }
+}
