@@ -34,6 +34,7 @@ import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Reason;
 
 /** Entry point of the {@code sfo} command line: parses the arguments, runs the subcommand and reports errors. */
 public final class CommandRunner {
@@ -58,7 +59,7 @@ public final class CommandRunner {
     /** In the order of the help. */
     private static final List<Class<?>> SUBCOMMANDS = Stream.<List<Class<?>>>of(
                     ApplianceSubcommands.STATUS,
-                    List.of(GroupCommands.class),
+                    List.of(GroupCommands.class, ExportCommand.class, ApplyCommand.class),
                     FailoverSubcommands.OPERATIONS,
                     ShareSubcommands.ALL,
                     List.of(TargetCommands.class),
@@ -133,12 +134,14 @@ public final class CommandRunner {
         words.setOut(new PrintWriter(out)).setErr(new PrintWriter(err));
         words.setParameterExceptionHandler((e, args) -> usage(e, err));
         List<Console.Gone> left = new ArrayList<>();
+        List<Reason> reasons = new ArrayList<>();
         words.setExecutionExceptionHandler((e, line, parsed) -> {
             if (e instanceof Console.Gone gone) {
                 // picocli swallows what a handler throws
                 left.add(gone);
                 return ExitCode.DONE.code();
             }
+            reasons.addAll(Invalid.reasons(e));
             return failed(e, line, err, session);
         });
         int exit = words.execute(said.toArray(new String[0]));
@@ -148,7 +151,7 @@ public final class CommandRunner {
         session.console.out(out.toString());
         if (err.getBuffer().length() > 0) {
             if (json) {
-                session.json(Answer.of(exitCode(exit), err.toString().strip()));
+                session.json(Answer.of(exitCode(exit), err.toString().strip()).besides(reasons));
             } else {
                 session.console.err(err.toString());
             }

@@ -1,16 +1,13 @@
 package sfo.agent.cli;
 
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import sfo.agent.cli.command.Console;
-import sfo.agent.cli.command.Session;
 import sfo.agent.operations.Operations;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.peer.RemoteCommand;
@@ -57,76 +54,16 @@ public final class ReadOnlyCommands {
                     "",
                     "Only these read-only commands run for another appliance: " + String.join(", ", ALLOWED) + "\n");
         }
-        Captured console = new Captured(Math.max(40, Math.min(command.width(), 500)));
+        CapturedConsole console = new CapturedConsole(
+                Math.max(40, Math.min(command.width(), 500)),
+                new CompletableFuture<Void>().completeOnTimeout(null, LIMIT.toSeconds(), TimeUnit.SECONDS),
+                Optional.empty());
         try {
             int exit = CommandRunner.run(command.arguments(), console, operations, NOBODY, "appliance " + caller);
             return new RemoteCommand.Output(exit, console.out.toString(), console.err.toString());
         } catch (Console.Gone e) {
             return new RemoteCommand.Output(
                     ExitCode.BUSY.code(), "", "The command did not finish within " + LIMIT.toSeconds() + " s.\n");
-        }
-    }
-
-    /** Collects the output, and offers neither prompts nor files. */
-    private static final class Captured implements Console {
-        final StringBuilder out = new StringBuilder();
-        final StringBuilder err = new StringBuilder();
-        private final int width;
-        private final CompletableFuture<Void> expired =
-                new CompletableFuture<Void>().completeOnTimeout(null, LIMIT.toSeconds(), TimeUnit.SECONDS);
-
-        Captured(int width) {
-            this.width = width;
-        }
-
-        @Override
-        public boolean canAsk() {
-            return false;
-        }
-
-        @Override
-        public boolean terminal() {
-            return false;
-        }
-
-        @Override
-        public int width() {
-            return width;
-        }
-
-        @Override
-        public Path folder() {
-            throw new Session.Usage("files cannot be read for another appliance");
-        }
-
-        @Override
-        public void out(String text) {
-            out.append(text);
-        }
-
-        @Override
-        public void err(String text) {
-            err.append(text);
-        }
-
-        @Override
-        public void live(String lines) {
-            out.append(lines);
-        }
-
-        @Override
-        public Optional<String> ask(String question) {
-            return Optional.empty();
-        }
-
-        @Override
-        public void onDetach(String text) {
-            // A read-only command leaves nothing running.
-        }
-
-        @Override
-        public CompletionStage<Void> gone() {
-            return expired;
         }
     }
 }

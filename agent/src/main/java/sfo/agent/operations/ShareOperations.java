@@ -1,8 +1,11 @@
 package sfo.agent.operations;
 
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
+import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Share;
 
 /** Manages SMB shares, NFS exports and domain membership. */
@@ -11,6 +14,12 @@ public interface ShareOperations {
     CompletionStage<Answer> createShares(Requests.NewShares shares, Requests.Operator by);
 
     CompletionStage<Answer> changeShare(Requests.ShareChange change, Requests.Operator by);
+
+    /** Adds, alters and removes shares in one change, and creates their missing directories. */
+    CompletionStage<Answer> changeShares(String group, UnaryOperator<GroupDefinition> change, Requests.Operator by);
+
+    /** Why a server would reject the share's settings. It needs neither the group nor its volumes to exist. */
+    Optional<String> fault(GroupDefinition group, Share share);
 
     CompletionStage<Answer> destroyShare(String group, Share.Protocol protocol, String name, Requests.Operator by);
 

@@ -283,6 +283,17 @@ public final class FakeOperations
     }
 
     @Override
+    public CompletionStage<Answer> changeShares(
+            String group, UnaryOperator<GroupDefinition> change, Requests.Operator by) {
+        throw new UnsupportedOperationException("ApplyIT runs this against an agent");
+    }
+
+    @Override
+    public Optional<String> fault(GroupDefinition group, Share share) {
+        return Optional.empty();
+    }
+
+    @Override
     public CompletionStage<Answer> destroyShare(String g, Share.Protocol protocol, String n, Requests.Operator by) {
         return act("destroy " + protocol + " " + g + "/" + n, by);
     }

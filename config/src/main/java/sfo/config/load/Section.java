@@ -13,10 +13,15 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import sfo.config.load.SettingsErrors.Problem;
@@ -28,8 +33,10 @@ import sfo.protocol.model.Names;
  * One object of a settings file while it is read. A value that breaks a rule is noted as a problem and replaced by a
  * harmless one, so that reading goes on and all problems are found at once.
  */
-final class Section {
+public final class Section {
     private static final String NOTHING = "";
+
+    private static final Pattern INVALID = Pattern.compile("(.*?)(?: \"(.*?)\")?: expected (.*)", Pattern.DOTALL);
 
     private final Path file;
     private final String at;
@@ -72,7 +79,7 @@ final class Section {
         return number(key, 1, 65535, "a TCP port, 1 to 65535");
     }
 
-    boolean has(String key) {
+    public boolean has(String key) {
         known.add(key);
         return object.get(key) != null;
     }
@@ -196,7 +203,7 @@ final class Section {
         return addresses;
     }
 
-    Section section(String key) {
+    public Section section(String key) {
         known.add(key);
         ConfigValue value = object.get(key);
         if (value instanceof ConfigObject inner) {
@@ -220,7 +227,7 @@ final class Section {
     }
 
     /** Notes every key that nothing asked for, with the nearest one that there is. Call it when all has been read. */
-    void unknownKeys() {
+    public void unknownKeys() {
         for (var entry : object.entrySet()) {
             if (!known.contains(entry.getKey())) {
                 String nearest = known.stream()
@@ -237,14 +244,103 @@ final class Section {
         }
     }
 
-    void problem(String key, String expected) {
+    public void problem(String key, String expected) {
         ConfigValue value = object.get(key);
         note(value, key, value == null ? NOTHING : shown(value), expected);
     }
 
     /** @param shown in the place of the value */
-    void problem(String key, String expected, String shown) {
+    public void problem(String key, String expected, String shown) {
         note(object.get(key), key, shown, expected);
+    }
+
+    /** A value as it was written, read by a function that throws {@link Invalid}. Empty if it is missing or invalid. */
+    public <T> Optional<T> value(String key, Function<String, T> read) {
+        return has(key) ? scalar(Objects.requireNonNull(object.get(key)), key, read) : Optional.empty();
+    }
+
+    /** As {@link #value}, and a missing key is a problem. */
+    public <T> Optional<T> required(String key, String expected, Function<String, T> read) {
+        if (!has(key)) {
+            problems.add(new Problem(file.toString(), line(), at + key, NOTHING, expected));
+        }
+        return value(key, read);
+    }
+
+    /** The valid elements of a list; none if the key is missing. */
+    public <T> List<T> values(String key, Function<String, T> read) {
+        return elements(key).stream()
+                .flatMap(value -> scalar(value, key, read).stream())
+                .toList();
+    }
+
+    /** The valid entries of an object; none if the key is missing. */
+    public <T> Map<String, T> entries(String key, Function<String, T> read) {
+        Map<String, T> entries = new TreeMap<>();
+        if (has(key)) {
+            Section inner = section(key);
+            inner.keys().forEach(name -> inner.value(name, read).ifPresent(value -> entries.put(name, value)));
+        }
+        return entries;
+    }
+
+    /** The objects of a list; none if the key is missing. */
+    public List<Section> objects(String key) {
+        return has(key) ? sections(key, "a list of objects: [ { … } ]") : List.of();
+    }
+
+    /** Notes an {@link Invalid} that the action throws as a problem of this object, and returns whether there was none. */
+    public boolean check(Runnable action) {
+        try {
+            action.run();
+            return true;
+        } catch (Invalid e) {
+            reject(String.valueOf(e.getMessage()));
+            return false;
+        }
+    }
+
+    /** Notes a problem of this object, given in the form of the message of an {@link Invalid}. */
+    public void reject(String message) {
+        Matcher parts = INVALID.matcher(message);
+        String where = at.isEmpty() ? "" : at.substring(0, at.length() - 1) + ": ";
+        problems.add(
+                parts.matches()
+                        ? new Problem(
+                                file.toString(),
+                                line(),
+                                where + parts.group(1),
+                                Objects.requireNonNullElse(parts.group(2), NOTHING),
+                                parts.group(3))
+                        : new Problem(file.toString(), line(), where + "entry", "invalid", message));
+    }
+
+    /** Whether a value in this object has had a problem. */
+    public boolean isFaulty() {
+        // The problems of one object are noted one after another.
+        return !problems.isEmpty() && problems.get(problems.size() - 1).key().startsWith(at);
+    }
+
+    private int line() {
+        return Math.max(0, object.origin().lineNumber());
+    }
+
+    private List<ConfigValue> elements(String key) {
+        return has(key) ? list(key, "a list, such as [ one, two ]") : List.of();
+    }
+
+    private <T> Optional<T> scalar(ConfigValue value, String key, Function<String, T> read) {
+        if (value instanceof ConfigObject || value instanceof ConfigList || value.valueType() == ConfigValueType.NULL) {
+            note(value, key, shown(value), "a single value");
+            return Optional.empty();
+        }
+        String text = value.atKey("text").getString("text"); // Unlike its number, the text of 0755 keeps the zero.
+        try {
+            return Optional.of(read.apply(text));
+        } catch (Invalid e) {
+            note(value, key, text.isEmpty() ? "\"\"" : text, expectedOf(e, "another value"));
+            return Optional.empty();
+        }
     }
 
     private String text(String key, String expected, UnaryOperator<String> rule) {

@@ -59,6 +59,11 @@ public final class Session {
         this.clock = clock;
     }
 
+    /** The same user at another console. */
+    public Session on(Console other) {
+        return new Session(other, supplier, uid, user, clock);
+    }
+
     public Instant now() {
         return clock.instant();
     }

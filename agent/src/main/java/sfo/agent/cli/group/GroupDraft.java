@@ -2,6 +2,7 @@ package sfo.agent.cli.group;
 
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -49,7 +50,19 @@ public record GroupDraft(
         return new GroupDefinition(name, 1, home, members, interfaces, List.of(), List.of()).on(terms);
     }
 
-    List<String> problems() {
+    /** The failover addresses of the groups other than {@code name}, each with its group. */
+    public static Map<InetAddress, String> taken(String name, List<GroupDefinition> groups) {
+        Map<InetAddress, String> taken = new HashMap<>();
+        groups.stream()
+                .filter(other -> !other.name().equals(name))
+                .forEach(other -> other.interfaces().stream()
+                        .flatMap(slot -> slot.addresses().stream())
+                        .forEach(address -> taken.put(address.address(), other.name())));
+        return taken;
+    }
+
+    /** Every rule that is broken, in the form of the message of an {@link Invalid}. */
+    public List<String> problems() {
         List<String> broken = new ArrayList<>();
         check(broken, () -> Names.name("group", name));
         check(broken, () -> members(members, known));
@@ -230,7 +243,7 @@ public record GroupDraft(
     }
 
     /** {@code eth0} or {@code eth0,spare}. */
-    static Nic nic(String text) {
+    public static Nic nic(String text) {
         int comma = text.indexOf(',');
         if (comma < 0) {
             return new Nic(text, Nic.Use.SHARED);
@@ -290,7 +303,7 @@ public record GroupDraft(
     }
 
     /** {@code NET/PREFIX=VIA}. */
-    static Route route(String text) {
+    public static Route route(String text) {
         int equals = text.indexOf('=');
         if (equals < 1) {
             throw new Invalid("route", text, "NET/PREFIX=VIA, such as 10.9.0.0/16=10.77.0.1");

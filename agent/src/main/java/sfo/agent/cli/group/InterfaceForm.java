@@ -2,7 +2,6 @@ package sfo.agent.cli.group;
 
 import java.net.InetAddress;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -91,12 +90,7 @@ final class InterfaceForm {
      * @throws Session.Usage with every rule that {@code changed} breaks
      */
     static void validate(GroupDefinition changed, List<GroupDefinition> groups) {
-        Map<InetAddress, String> taken = new HashMap<>();
-        groups.stream()
-                .filter(other -> !other.name().equals(changed.name()))
-                .forEach(other -> other.interfaces().stream()
-                        .flatMap(slot -> slot.addresses().stream())
-                        .forEach(address -> taken.put(address.address(), other.name())));
+        Map<InetAddress, String> taken = GroupDraft.taken(changed.name(), groups);
         List<String> problems = new GroupDraft(
                         changed.name(),
                         changed.home(),

@@ -71,6 +71,21 @@ public final class LocalShares implements ShareOperations {
                 by);
     }
 
+    @Override
+    public CompletionStage<Answer> changeShares(String group, UnaryOperator<GroupDefinition> change, Operator by) {
+        return validated(group, change, Directories.CREATED, "the shares were changed", by);
+    }
+
+    @Override
+    public Optional<String> fault(GroupDefinition group, Share share) {
+        try {
+            part.host().prepareShares(group, List.of(share), false);
+            return Optional.empty();
+        } catch (HostException e) {
+            return Optional.of(String.valueOf(e.getMessage()));
+        }
+    }
+
     /** Makes a change after validating the shares that it adds or alters, and warns about files that they expose. */
     public CompletionStage<Answer> validated(
             String group, UnaryOperator<GroupDefinition> change, Directories directories, String done, Operator by) {

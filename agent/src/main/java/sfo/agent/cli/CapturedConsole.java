@@ -1,0 +1,73 @@
+package sfo.agent.cli;
+
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import sfo.agent.cli.command.Console;
+import sfo.agent.cli.command.Session;
+
+/** Collects the output, and offers no prompts. */
+final class CapturedConsole implements Console {
+    final StringBuilder out = new StringBuilder();
+    final StringBuilder err = new StringBuilder();
+    private final int width;
+    private final CompletionStage<Void> gone;
+    private final Optional<Path> folder;
+
+    /** @param folder empty if the command may not read files */
+    CapturedConsole(int width, CompletionStage<Void> gone, Optional<Path> folder) {
+        this.width = width;
+        this.gone = gone;
+        this.folder = folder;
+    }
+
+    @Override
+    public boolean canAsk() {
+        return false;
+    }
+
+    @Override
+    public boolean terminal() {
+        return false;
+    }
+
+    @Override
+    public int width() {
+        return width;
+    }
+
+    @Override
+    public Path folder() {
+        return folder.orElseThrow(() -> new Session.Usage("files cannot be read for another appliance"));
+    }
+
+    @Override
+    public void out(String text) {
+        out.append(text);
+    }
+
+    @Override
+    public void err(String text) {
+        err.append(text);
+    }
+
+    @Override
+    public void live(String lines) {
+        out.append(lines);
+    }
+
+    @Override
+    public Optional<String> ask(String question) {
+        return Optional.empty();
+    }
+
+    @Override
+    public void onDetach(String text) {
+        // Nobody would read it.
+    }
+
+    @Override
+    public CompletionStage<Void> gone() {
+        return gone;
+    }
+}

@@ -1,0 +1,161 @@
+package sfo.agent.cli.apply;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import sfo.agent.rules.definition.DefinitionRules;
+import sfo.config.load.Section;
+import sfo.protocol.model.Engine;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Share;
+import sfo.protocol.model.Volume;
+
+/**
+ * The steps that bring a group in line with its file. Each is planned on a draft of the definition that the earlier steps
+ * leave, with the rules that the step itself must pass.
+ */
+public final class ApplyPlan {
+    public enum Action {
+        CREATE,
+        UPDATE,
+        REMOVE,
+        /** The file lacks it, and it stays. */
+        KEEP
+    }
+
+    public record Difference(Action action, String object, String detail) {}
+
+    public sealed interface Step {}
+
+    /** @param rehearsable whether it can be tried with {@code --dry-run} before any other step */
+    public record Command(List<String> arguments, boolean rehearsable) implements Step {}
+
+    /** All shares change together. */
+    public record Shares(UnaryOperator<GroupDefinition> change) implements Step {}
+
+    /**
+     * What the plan needs to know of this appliance.
+     *
+     * @param appliances all that it knows, including witnesses
+     * @param shareFault why a server would reject the share
+     */
+    public record Site(
+            List<GroupDefinition> groups,
+            List<String> appliances,
+            Optional<Engine> defaultEngine,
+            BiFunction<GroupDefinition, Share, Optional<String>> shareFault,
+            Instant now) {}
+
+    final Site site;
+    final boolean prune;
+    final String name;
+    GroupDefinition draft;
+    /** The volumes whose entries have problems. They cause no further problems. */
+    final Set<String> faulty = new HashSet<>();
+
+    private final List<Difference> differences = new ArrayList<>();
+    private final List<Step> steps = new ArrayList<>();
+
+    private ApplyPlan(Site site, boolean prune, GroupDefinition draft) {
+        this.site = site;
+        this.prune = prune;
+        this.name = draft.name();
+        this.draft = draft;
+    }
+
+    /** Notes all problems in {@code file}. The plan is void if there are any. */
+    public static ApplyPlan of(Section file, Site site, boolean prune) {
+        GroupDefinition wanted = GroupPlanner.read(file, site);
+        Optional<GroupDefinition> existing = site.groups().stream()
+                .filter(group -> group.name().equals(wanted.name()))
+                .findFirst();
+        ApplyPlan plan = new ApplyPlan(site, prune, existing.orElse(wanted));
+        SettingsPlanner settings = new SettingsPlanner(plan, file);
+        settings.planFirst();
+        new GroupPlanner(plan, file).plan(wanted, existing.isPresent());
+        new VolumePlanner(plan).plan(file);
+        settings.planServers();
+        new UserPlanner(plan).plan(file);
+        new SharePlanner(plan).plan(file);
+        new TargetPlanner(plan).plan(file);
+        new ServicePlanner(plan).plan(file);
+        settings.planLast();
+        file.unknownKeys();
+        return plan;
+    }
+
+    public String group() {
+        return name;
+    }
+
+    public List<Difference> differences() {
+        return List.copyOf(differences);
+    }
+
+    public List<Step> steps() {
+        return List.copyOf(steps);
+    }
+
+    void differs(Action action, String object, String detail) {
+        differences.add(new Difference(action, object, detail));
+    }
+
+    void add(Step step) {
+        steps.add(step);
+    }
+
+    void run(Arguments command) {
+        steps.add(new Command(command.list(), false));
+    }
+
+    /** For what the file lacks. Returns whether it is to be removed. */
+    boolean removes(String object) {
+        differs(prune ? Action.REMOVE : Action.KEEP, object, prune ? "" : "not in the file; --prune removes it");
+        return prune;
+    }
+
+    /** Plans each object of a list that has a valid name of its own, and returns those names. */
+    Set<String> each(Section file, String key, Function<String, String> validName, BiConsumer<Section, String> plan) {
+        Set<String> names = new HashSet<>();
+        for (Section object : file.objects(key)) {
+            object.required("name", "a name", validName).ifPresent(given -> {
+                if (names.add(given)) {
+                    plan.accept(object, given);
+                } else {
+                    object.problem("name", "a name that no earlier entry has");
+                }
+            });
+        }
+        return names;
+    }
+
+    /** Call after reading the object's keys. Runs the planning unless one of them has had a problem. */
+    boolean ifValid(Section object, Runnable plan) {
+        object.unknownKeys();
+        return !object.isFaulty() && object.check(plan);
+    }
+
+    /** The volume that an object names, or else the only one. Empty after a problem. */
+    Optional<String> volume(Section object) {
+        List<String> names = draft.volumes().stream().map(Volume::name).toList();
+        if (names.size() == 1 && faulty.isEmpty() && !object.has("volume")) {
+            return Optional.of(names.get(0));
+        }
+        if (!faulty.isEmpty() && (!object.has("volume") || faulty.contains(Values.text(object, "volume")))) {
+            return Optional.empty();
+        }
+        return object.required(
+                "volume",
+                "the name of a volume",
+                given -> draft.volume(given)
+                        .orElseThrow(() -> DefinitionRules.noVolume(draft, given))
+                        .name());
+    }
+}

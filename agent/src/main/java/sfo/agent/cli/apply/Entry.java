@@ -1,0 +1,52 @@
+package sfo.agent.cli.apply;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** One object of a group file. It omits the values that are defaults. */
+final class Entry {
+    private static final List<Object> EMPTY = List.of("", false, 0, List.of(), Map.of());
+
+    final Map<String, Object> values = new LinkedHashMap<>();
+
+    Entry put(String key, Object value) {
+        if (!EMPTY.contains(value)) {
+            values.put(key, value instanceof Enum<?> constant ? word(constant) : value);
+        }
+        return this;
+    }
+
+    Entry putUnless(String key, Object value, Object standard) {
+        return value.equals(standard) ? this : put(key, value);
+    }
+
+    static String word(Enum<?> constant) {
+        return constant.name().toLowerCase(Locale.ROOT);
+    }
+
+    /** In the largest unit that is exact; empty for 0. */
+    static String size(long bytes) {
+        int unit = Math.min(4, Long.numberOfTrailingZeros(bytes) / 10);
+        return bytes == 0
+                ? ""
+                : (bytes >> (10 * unit)) + List.of("", "K", "M", "G", "T").get(unit);
+    }
+
+    /** The values that differ in {@code after}, for people; empty if none does. */
+    String changesTo(Entry after) {
+        return Stream.concat(values.keySet().stream(), after.values.keySet().stream())
+                .distinct()
+                .filter(key -> !Objects.equals(values.get(key), after.values.get(key)))
+                .map(key -> key + ": " + shown(key) + " -> " + after.shown(key))
+                .collect(Collectors.joining("; "));
+    }
+
+    private String shown(String key) {
+        return values.containsKey(key) ? Hocon.line(values.get(key)) : "(default)";
+    }
+}

@@ -1,0 +1,90 @@
+package sfo.agent.cli.apply;
+
+import java.time.ZoneId;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import sfo.agent.cli.apply.ApplyPlan.Action;
+import sfo.agent.cli.command.Sizes;
+import sfo.agent.rules.definition.AutoRules;
+import sfo.config.load.Section;
+import sfo.protocol.model.AutoService;
+import sfo.protocol.model.Names;
+
+/** Plans a group's auto-services. One that has changed is created again, which keeps its snapshots and copies. */
+record ServicePlanner(ApplyPlan plan) {
+    void plan(Section file) {
+        List<AutoService> before = plan.draft.services();
+        Set<String> listed = plan.each(file, "auto-services", name -> Names.name("auto-service", name), this::plan);
+        before.stream()
+                .filter(service -> !listed.contains(service.name()) && plan.removes("auto-service " + service.name()))
+                .forEach(service -> plan.run(new Arguments("auto destroy", plan.name, service.name())));
+    }
+
+    private void plan(Section object, String name) {
+        Optional<AutoService> existing = plan.draft.service(name);
+        Optional<AutoService.Kind> kind =
+                object.required("kind", "snap, scrub, sync or tier", Values.constant(AutoService.Kind.class));
+        Optional<String> volume = plan.volume(object);
+        Optional<String> at = object.required("at", "a schedule such as \"0 3 * * *\"", Function.identity());
+        String zone = object.value("zone", AutoService::zone)
+                .or(() -> existing.map(AutoService::zone))
+                .orElseGet(() -> ZoneId.systemDefault().getId());
+        int keep = Values.number(object, "keep").orElse(0);
+        int keepDays = Values.number(object, "keep-days").orElse(0);
+        String path = Values.text(object, "path");
+        String to = Values.text(object, "to");
+        boolean deletes = Values.flag(object, "delete").orElse(false);
+        String pattern = Values.text(object, "pattern");
+        int olderThan = Values.number(object, "older-than").orElse(0);
+        long largerThan = object.value("larger-than", Sizes::file).orElse(0L);
+        boolean disabled = Values.flag(object, "disabled").orElse(false);
+        plan.ifValid(
+                object,
+                () -> volume.ifPresent(on -> change(
+                        existing,
+                        new AutoService(
+                                name,
+                                kind.orElseThrow(),
+                                on,
+                                at.orElseThrow(),
+                                zone,
+                                new AutoService.Retention(keep, keepDays),
+                                path,
+                                to,
+                                deletes,
+                                new AutoService.Selection(pattern, olderThan, largerThan),
+                                !disabled,
+                                plan.site.now()))));
+    }
+
+    private void change(Optional<AutoService> existing, AutoService wanted) {
+        String name = wanted.name();
+        Entry entry = GroupExport.of(wanted);
+        String changes = existing.map(service -> GroupExport.of(service).changesTo(entry))
+                .orElse(wanted.schedule());
+        if (changes.isEmpty()) {
+            return;
+        }
+        plan.differs(existing.isEmpty() ? Action.CREATE : Action.UPDATE, "auto-service " + name, changes);
+        if (existing.filter(service ->
+                        service.enabled(wanted.enabled(), wanted.since()).equals(wanted))
+                .isPresent()) {
+            plan.run(new Arguments(wanted.enabled() ? "auto enable" : "auto disable", plan.name, name));
+            return;
+        }
+        List<AutoService> others = plan.draft.services().stream()
+                .filter(other -> !other.name().equals(name))
+                .toList();
+        plan.draft = AutoRules.with(plan.draft.withServices(others), wanted);
+        existing.ifPresent(former -> plan.run(new Arguments("auto destroy", plan.name, name)));
+        Arguments create = new Arguments("auto create", plan.name, name).with(Entry.word(wanted.kind()), true);
+        entry.values.keySet().removeAll(Set.of("name", "kind", "disabled"));
+        entry.values.forEach(create::with);
+        plan.run(create);
+        if (!wanted.enabled()) {
+            plan.run(new Arguments("auto disable", plan.name, name));
+        }
+    }
+}

@@ -1,0 +1,122 @@
+package sfo.agent.cli.apply;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import sfo.agent.cli.apply.ApplyPlan.Action;
+import sfo.agent.rules.definition.DefinitionRules;
+import sfo.config.load.Section;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Names;
+import sfo.protocol.model.NfsClient;
+import sfo.protocol.model.NfsExport;
+import sfo.protocol.model.Share;
+
+/** Plans a group's shares as one change. An entry describes its share in full. */
+record SharePlanner(ApplyPlan plan) {
+    void plan(Section file) {
+        Map<String, Share> unlisted = new LinkedHashMap<>();
+        plan.draft.shares().forEach(share -> unlisted.put(title(share).toLowerCase(Locale.ROOT), share));
+        Set<String> listed = new HashSet<>();
+        List<Share> changed = new ArrayList<>();
+        for (Section object : file.objects("shares")) {
+            read(object).ifPresent(wanted -> {
+                String key = title(wanted).toLowerCase(Locale.ROOT);
+                if (!listed.add(key)) {
+                    object.problem("name", "a name that no earlier share of this protocol has");
+                } else if (differs(Optional.ofNullable(unlisted.remove(key)), wanted)
+                        && object.check(() -> validate(wanted))) {
+                    changed.add(wanted);
+                }
+            });
+        }
+        List<Share> removed = unlisted.values().stream()
+                .filter(share -> plan.removes(title(share)))
+                .toList();
+        if (!changed.isEmpty() || !removed.isEmpty()) {
+            UnaryOperator<GroupDefinition> change =
+                    group -> DefinitionRules.withReplacedShares(group, changed, removed);
+            try {
+                plan.draft = change.apply(plan.draft);
+            } catch (Invalid e) {
+                file.problem("shares", "shares that fit together: " + e.getMessage(), "[ … ]");
+            }
+            plan.add(new ApplyPlan.Shares(change));
+        }
+    }
+
+    private static String title(Share share) {
+        return share.protocol() + " share " + share.name();
+    }
+
+    private boolean differs(Optional<Share> existing, Share wanted) {
+        String changes = existing.map(share -> GroupExport.of(share).changesTo(GroupExport.of(wanted)))
+                .orElse("");
+        if (existing.isPresent() && changes.isEmpty()) {
+            return false;
+        }
+        plan.differs(
+                existing.isEmpty() ? Action.CREATE : Action.UPDATE,
+                title(wanted),
+                existing.isEmpty() ? wanted.volume() + ":" + wanted.directory() : changes);
+        return true;
+    }
+
+    private void validate(Share share) {
+        if (share.protocol() == Share.Protocol.SMB) {
+            Names.smbPath(share.path());
+        }
+        GroupDefinition alone =
+                DefinitionRules.withReplacedShares(plan.draft.withShares(List.of()), List.of(share), List.of());
+        plan.site.shareFault().apply(alone, share).ifPresent(fault -> {
+            throw new Invalid("share", share.name(), "settings that its server accepts: " + fault);
+        });
+    }
+
+    private Optional<Share> read(Section object) {
+        Optional<String> name = object.required("name", "the share's name", Function.identity());
+        Optional<Share.Protocol> protocol =
+                object.required("protocol", "smb or nfs", Values.constant(Share.Protocol.class));
+        Optional<String> volume = plan.volume(object);
+        String path = Values.text(object, "path");
+        boolean readOnly = Values.flag(object, "read-only").orElse(false);
+        boolean guest = Values.flag(object, "guest").orElse(false);
+        List<String> given = object.values("clients", Function.identity());
+        Map<String, String> options = object.entries("options", Function.identity());
+        List<Share> read = new ArrayList<>();
+        plan.ifValid(
+                object,
+                () -> volume.ifPresent(on -> {
+                    boolean rules =
+                            protocol.orElseThrow() == Share.Protocol.NFS && !options.containsKey(NfsExport.RULES);
+                    List<String> clients = rules ? hosts(given, options) : given;
+                    read.add(new Share(
+                            name.orElseThrow(),
+                            protocol.orElseThrow(),
+                            on,
+                            path,
+                            readOnly,
+                            guest,
+                            clients,
+                            1,
+                            options));
+                }));
+        return read.stream().findFirst();
+    }
+
+    /** Puts the clients' own rights into the options. They keep their order, as those of an import do. */
+    private static List<String> hosts(List<String> clients, Map<String, String> options) {
+        List<NfsClient> rules = clients.stream().map(NfsClient::parse).toList();
+        Optional<String> encoded = NfsExport.encode(rules);
+        encoded.ifPresent(text -> options.put(NfsExport.RULES, text));
+        return encoded.isPresent() ? rules.stream().map(NfsClient::host).toList() : clients;
+    }
+}

@@ -1,0 +1,215 @@
+package sfo.agent.cli.apply;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.assertj.core.api.Assertions.tuple;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import sfo.agent.cli.apply.ApplyPlan.Action;
+import sfo.agent.cli.apply.ApplyPlan.Difference;
+import sfo.config.load.SettingsErrors;
+import sfo.config.load.SettingsErrors.Problem;
+import sfo.config.load.StandaloneFile;
+import sfo.protocol.json.Json;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Share;
+
+class ApplyPlanTest {
+    private static final String BARE = """
+            group = g1
+            members = [ a, b ]
+            interfaces = [ { addresses = [ "10.77.0.100/24", "fd00::64/64" ], nics { a = eth0, b = "eth1,spare" } } ]
+            """;
+    private static final String FULL = BARE + """
+            witnesses = [ w ], lease = 2, auto-failover = on
+            units = [ postgresql ]
+            volumes = [ { name = tank, size = 1.5G, fs = btrfs } ]
+            users = [ { name = alice, uid = 70001 } ]
+            shares = [
+              { name = "Größe 1", protocol = smb, path = "a b", options { comment = "${x} \\"#\\"", "create mask" = 0660 } }
+              { name = vm, protocol = nfs, path = vm, clients = [ "10.0.0.5(rw,no_root_squash)", "10.0.0.0/24(ro)" ] }
+            ]
+            targets = [ { name = db, chap-user = db1, chap-secret-file = /root/db1, luns = [ { size = 16M }, { size = 1G } ] } ]
+            auto-services = [ { name = nightly, kind = snap, at = "0 3 * * *", keep = 7, disabled = true } ]
+            """;
+
+    @TempDir
+    Path folder;
+
+    private List<GroupDefinition> groups = List.of();
+
+    private ApplyPlan plan(byte[] content, boolean prune) throws IOException {
+        ApplyPlan.Site site = new ApplyPlan.Site(
+                groups,
+                List.of("a", "b", "w"),
+                Optional.empty(),
+                (group, share) ->
+                        Optional.of("unsupported").filter(any -> share.options().containsKey("preexec")),
+                Instant.EPOCH);
+        return StandaloneFile.read(
+                Files.write(folder.resolve("g1.conf"), content), top -> ApplyPlan.of(top, site, prune));
+    }
+
+    private ApplyPlan plan(String text) throws IOException {
+        return plan(text.getBytes(UTF_8), false);
+    }
+
+    private GroupDefinition apply(String text) throws IOException {
+        groups = List.of(plan(text).draft);
+        return groups.get(0);
+    }
+
+    private List<Problem> problems(String text) {
+        return catchThrowableOfType(SettingsErrors.class, () -> plan(text)).problems();
+    }
+
+    @Test
+    void anExportDescribesTheSameGroupAndChangesNothing() throws IOException {
+        GroupDefinition group = apply(FULL);
+        String export = GroupExport.hocon(GroupExport.of(group));
+
+        assertThat(group.shares().get(0).options())
+                .containsEntry("comment", "${x} \"#\"")
+                .containsEntry("create mask", "0660");
+        assertThat(export)
+                .doesNotContain(
+                        "/root/db1", group.targets().get(0).luns().get(0).serial());
+        for (String file : List.of(FULL, export, Json.text(GroupExport.of(group)))) {
+            assertThat(plan(file.getBytes(UTF_8), true).differences()).isEmpty();
+            assertThat(plan(file).steps()).isEmpty();
+        }
+    }
+
+    @Test
+    void removesOnlyWithPruneAndNeverAVolume() throws IOException {
+        apply(FULL);
+
+        assertThat(plan(BARE).steps()).isEmpty();
+        assertThat(plan(BARE).differences())
+                .extracting(Difference::action)
+                .hasSize(10)
+                .containsOnly(Action.KEEP);
+        assertThat(plan(BARE.getBytes(UTF_8), true).differences())
+                .hasSize(10)
+                .filteredOn(difference -> difference.action() != Action.REMOVE)
+                .extracting(Difference::object)
+                .containsExactly("volume tank");
+    }
+
+    @Test
+    void reportsEveryProblemWithItsLine() {
+        assertThat(problems(BARE + """
+                lease = 1
+                volumes = [ { name = tank, size = 1G }, { name = big, size = huge } ]
+                shares = [
+                  { name = one, protocol = afp, volume = tank }
+                  { name = two, protocol = smb, volume = tnak }
+                  { name = three, protocol = smb, volume = tank, readonly = true }
+                  { name = four, protocol = smb, volume = tank, options { preexec = x } }
+                  { name = five, protocol = nfs, volume = tank, path = "../x" }
+                  { name = six, protocol = smb, volume = big }
+                ]
+                auto-failover = true
+                """))
+                .extracting(Problem::line, Problem::value)
+                .containsExactly(
+                        tuple(4, "1"),
+                        tuple(5, "huge"),
+                        tuple(7, "afp"),
+                        tuple(8, "tnak"),
+                        tuple(9, "true"),
+                        tuple(10, "four"),
+                        tuple(11, "../x"),
+                        tuple(14, "true"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"size = 1G", "size = 2G, fs = xfs", "engine = drbd", "backing.a = /dev/other"})
+    void refusesToShrinkOrRemakeAVolume(String change) throws IOException {
+        apply(FULL);
+
+        assertThat(problems(BARE + "volumes = [ { name = tank, " + change + " } ]"))
+                .extracting(Problem::line)
+                .containsExactly(4);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "include \"other.conf\"",
+                "include file(\"other.conf\")",
+                "include url(\"file:other.conf\")",
+                "include classpath(\"cluster.conf\")",
+                "home = ${HOME}",
+                "units += x",
+                "members = [ b, a ]",
+                "volumes = [ { name = x } { name = y, size = 1G } ]",
+                "lease = = 4"
+            })
+    void refusesWhatIsNotPlainlyInTheFile(String line) {
+        assertThat(problems(BARE + line + "\n")).extracting(Problem::line).containsExactly(4);
+    }
+
+    @Test
+    void refusesFilesThatAreEmptyHugeOrDeep() {
+        assertThat(problems("")).extracting(Problem::key).contains("group", "interfaces");
+        assertThat(problems("#".repeat((StandaloneFile.MAX_MEBIBYTES << 20) + 1)))
+                .hasSize(1);
+        assertThat(problems("units = " + "[".repeat(100_000))).hasSize(1);
+        assertThat(problems("a.".repeat(1_000) + "a = 1")).isNotEmpty();
+    }
+
+    @Test
+    void readsTheFileAsWindowsSavesIt() throws IOException {
+        List<Difference> expected = plan(FULL).differences();
+        String windows = FULL.replace("\n", "\r\n");
+
+        assertThat(plan("\uFEFF" + windows).differences()).isEqualTo(expected);
+        assertThat(plan(windows.getBytes(UTF_16), false).differences()).isEqualTo(expected);
+        assertThat(catchThrowableOfType(SettingsErrors.class, () -> plan(FULL.getBytes(ISO_8859_1), false))
+                        .problems())
+                .extracting(Problem::key)
+                .containsExactly("encoding");
+    }
+
+    @Test
+    void aThousandSharesAreOneStep() throws IOException {
+        String volume = BARE + "volumes = [ { name = tank, size = 1G } ]\n";
+        apply(volume);
+        String shares = IntStream.range(0, 1_000)
+                .mapToObj(n -> "{ name = s" + n + ", protocol = nfs, path = d" + n + " }")
+                .collect(Collectors.joining("\n", "shares = [\n", "\n]"));
+
+        ApplyPlan plan = plan(volume + shares);
+
+        assertThat(plan.steps()).singleElement().isInstanceOf(ApplyPlan.Shares.class);
+        assertThat(plan.draft.shares()).hasSize(1_000);
+    }
+
+    @Test
+    void anExportGetsANewIdOnlyWithANewDirectory() throws IOException {
+        Share before = apply(FULL).shares().get(1);
+
+        assertThat(apply(FULL.replace("10.0.0.5", "10.0.0.6")).shares().get(1).id())
+                .isEqualTo(before.id());
+        assertThat(apply(FULL.replace("path = vm", "path = new"))
+                        .shares()
+                        .get(1)
+                        .id())
+                .isGreaterThan(before.id());
+    }
+}
