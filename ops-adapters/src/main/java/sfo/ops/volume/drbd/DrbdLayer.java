@@ -21,6 +21,7 @@ import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Tools;
 import sfo.ops.server.RunFiles;
+import sfo.ops.volume.BlockStat;
 
 /**
  * The device-mapper device between a managed resource and its disk. It maps the whole disk one to one, so it stores
@@ -53,6 +54,21 @@ record DrbdLayer(Exec exec, String name, Path disk) {
     /** Empty while the layer does not exist. */
     Optional<Path> device() throws HostException {
         return find(name);
+    }
+
+    /** Whether the layer exists, and lies on this very disk. */
+    boolean covers() throws HostException {
+        Optional<Path> below = BlockStat.directory(disk);
+        try {
+            Optional<Path> layer = device().flatMap(BlockStat::directory);
+            return layer.isPresent()
+                    && below.isPresent()
+                    && Files.exists(layer.get()
+                            .resolve("slaves")
+                            .resolve(below.get().toRealPath().getFileName()));
+        } catch (IOException e) {
+            throw new HostException("cannot inspect " + disk + ": " + e.getMessage(), e);
+        }
     }
 
     Optional<Path> snapshot(Use use) throws HostException {

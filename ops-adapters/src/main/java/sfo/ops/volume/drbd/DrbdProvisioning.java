@@ -137,8 +137,12 @@ final class DrbdProvisioning implements DrbdProvider {
         }
         Optional<Volume> former = recorded(side.file);
         boolean sameDisk = former.isPresent() && isSame(backing(former.get()).path(), backing.path());
-        if (!sameDisk
-                || (now.isEmpty() && side.layer(former.orElseThrow()).device().isEmpty())) {
+        // The resource may have outlived its record, with or without a layer.
+        boolean ownHolder = side.layer(former.filter(any -> sameDisk).orElse(volume))
+                        .covers()
+                || (now.isPresent()
+                        && (sameDisk || isSame(Path.of(side.admin(volume, call, "sh-ll-dev")), backing.path())));
+        if (!ownHolder) {
             backing.needUnused();
         }
         String found = wipe ? "" : backing.signatures(exec, call);
@@ -225,7 +229,7 @@ final class DrbdProvisioning implements DrbdProvider {
         if (!isIntact(side, volume, call)) {
             check(side, volume, true, call);
             if (isServed(side)) {
-                removeLayer(side, call);
+                removeLayer(side, volume, call);
             } else {
                 removeFormer(side, volume, call);
             }
@@ -244,7 +248,7 @@ final class DrbdProvisioning implements DrbdProvider {
         }
         check(side, volume, false, call);
         if (isServed(side)) {
-            removeLayer(side, call);
+            removeLayer(side, volume, call);
             side.file.save(side.file.need().of(volume));
             side.addLayer(volume, call);
             side.admin(volume, call, "create-md", "--force");
@@ -257,12 +261,11 @@ final class DrbdProvisioning implements DrbdProvider {
         side.writeMetadata(volume, source, call);
     }
 
-    private static void removeLayer(DrbdVolume side, Call call) throws HostException {
-        Optional<Volume> former = recorded(side.file);
-        if (former.isPresent()) {
-            side.older(former.get()).forget(call);
-            side.layer(former.get()).remove(call);
-        }
+    /** Without a record, a layer that is left has the name of this volume. */
+    private static void removeLayer(DrbdVolume side, Volume volume, Call call) throws HostException {
+        Volume former = recorded(side.file).orElse(volume);
+        side.older(former).forget(call);
+        side.layer(former).remove(call);
     }
 
     /** Stops an earlier resource of this name. Its disk is left unchanged. */
@@ -285,7 +288,7 @@ final class DrbdProvisioning implements DrbdProvider {
         if (files.owns(volume) && side.status(volume, call).isPresent()) {
             exec.need(call, "drbdsetup", "down", DrbdVolume.resource(volume));
         }
-        removeLayer(side, call);
+        removeLayer(side, volume, call);
     }
 
     /** Removes the resource, its files and its metadata. The file system stays on the device. */
