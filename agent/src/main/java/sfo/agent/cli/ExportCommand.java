@@ -11,7 +11,7 @@ import sfo.protocol.control.Answer;
 @Command(
         name = "export",
         description = "Print a group as a file for sfo apply. It contains no secrets.",
-        footer = {"", "Example: sfo export g1 > g1.conf"})
+        footer = {"", "Example: sfo export g1"})
 final class ExportCommand extends Look {
     @Parameters(arity = "0..1", paramLabel = "GROUP", description = "The group's name.")
     @Nullable

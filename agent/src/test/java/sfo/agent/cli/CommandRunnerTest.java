@@ -824,6 +824,7 @@ class CommandRunnerTest {
             Map.entry("token revoke", ""),
             Map.entry("switch group", "g1 status"),
             Map.entry("plugin remove", "Xfs"),
+            Map.entry("export", "g1"),
             Map.entry("plugin list", ""));
     /** Those that a person is asked about first. */
     private static final Set<String> CONFIRMED = Set.of(
@@ -875,7 +876,8 @@ class CommandRunnerTest {
     }
 
     static Stream<String> everyVerbThatEnds() {
-        // watch has no end; support-bundle and user passwd need files and have their own tests; the others need no
+        // watch has no end; apply, support-bundle and user passwd need files and have their own tests; the others need
+        // no
         // agent
         Set<String> apart = Set.of(
                 "watch",
@@ -886,6 +888,7 @@ class CommandRunnerTest {
                 "demo",
                 "help",
                 "version",
+                "apply",
                 "support-bundle",
                 "user passwd");
         return everyVerb().filter(verb -> !LEAD_TO_OTHERS.contains(verb) && !apart.contains(verb));

@@ -32,7 +32,7 @@ record VolumePlanner(ApplyPlan plan) {
         before.stream()
                 .filter(volume -> !listed.contains(volume.name()))
                 .forEach(volume -> plan.differs(
-                        Action.KEEP, "volume " + volume.name(), "not in the file; only sfo cdp destroy removes it"));
+                        Action.KEEP, "volume " + volume.name(), "not in the file; apply never removes a volume"));
     }
 
     private void plan(Section object, String name) {

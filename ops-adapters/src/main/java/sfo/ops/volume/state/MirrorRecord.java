@@ -154,7 +154,7 @@ public record MirrorRecord(
     public void refuseFormerDisk(String self, Volume asked) throws HostException {
         if (sync == Sync.NEW && !volume.device(self).equals(asked.device(self))) {
             throw new HostException("the disk of volume " + volume.name() + " on " + self
-                    + " is being replaced; if that was interrupted, repeat the sfo group replace command");
+                    + " is being replaced; if that was interrupted, repeat the command");
         }
     }
 }

@@ -386,7 +386,7 @@ class ChangeMachineTest {
         OneMember b = new OneMember("b").wants(CREATE);
         assertThat(b.answer()).satisfies(Says.refusal("command on a", "b as the home"));
         OneMember a = OneMember.of("a", GROUP, A1).wants(CREATE);
-        assertThat(a.answer()).satisfies(Says.refusal("already exists", "sfo group show files"));
+        assertThat(a.answer()).satisfies(Says.refusedFor("ALREADY-EXISTS"));
         assertThat(a.sent()).isEmpty();
         OneMember again = OneMember.of("a", GROUP, A1)
                 .stored(n -> new GroupEvent.Destroyed(n, NOON))
