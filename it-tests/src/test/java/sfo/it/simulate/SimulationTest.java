@@ -131,7 +131,8 @@ class SimulationTest {
                 3_525_952_348L,
                 2_077_001_052L,
                 1_077_000_421L,
-                1_201_842_150L
+                1_201_842_150L,
+                6_139_160_852L
             })
     void schedulesThatOnceFailedHold(long seed) {
         assertThat(Simulation.run(new Core(), seed).violation()).isEmpty();

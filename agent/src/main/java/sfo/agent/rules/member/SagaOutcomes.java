@@ -52,14 +52,15 @@ final class SagaOutcomes {
         DecisionContext context = m.context;
         SagaEvent.Opened opened = saga.opened().orElseThrow();
         // A serving saga also reports DONE when an undo did not start. The other appliance is back by then.
-        boolean tookOver = opened.kind() == SagaEvent.Kind.FAILOVER
-                && !context.journal().servingSaga().equals(Optional.of(id));
+        boolean arrived = !context.journal().servingSaga().equals(Optional.of(id));
         // The saga's own boot is stored, so that a report repeated after a reboot does not count as serving.
         context.store((n, at) -> new GroupEvent.Serving(n, id, opened.boot(), at));
-        if (tookOver) {
+        if (arrived && opened.kind() == SagaEvent.Kind.FAILOVER) {
             context.emit(new MemberEffect.Down(saga.plan().from()));
             m.standby.onTookOver();
             m.automatic.onTookOver(opened);
+        } else if (arrived && opened.kind() == SagaEvent.Kind.HAND_OVER) {
+            m.automatic.onReceived(opened);
         }
         context.store((n, at) -> new GroupEvent.OperationEnded(n, id, Outcome.DONE.name(), at));
     }

@@ -150,6 +150,13 @@ public final class AutomaticFailover {
         }
     }
 
+    /** The giver has counted the handover. Its time is taken again here, because the two clocks may differ. */
+    public void onReceived(SagaEvent.Opened handover) {
+        if (handover.user().equals(OPERATOR) && context.isActive()) {
+            context.definition().autoFailover().ifPresent(setting -> recordLast(setting.suspended()));
+        }
+    }
+
     private boolean isRepeated() {
         return context.definition()
                 .autoFailover()
@@ -159,10 +166,14 @@ public final class AutomaticFailover {
     }
 
     private void count() {
+        recordLast(isRepeated());
+    }
+
+    private void recordLast(boolean suspended) {
         Instant since = context.definition().autoFailover().orElseThrow().since();
         context.define(context.definition()
                 .withAutoFailover(Optional.of(
-                        new AutoFailover(since, Optional.of(context.now().wall()), isRepeated()))));
+                        new AutoFailover(since, Optional.of(context.now().wall()), suspended))));
     }
 
     private boolean isEnabled(GroupDefinition group, String active) {
