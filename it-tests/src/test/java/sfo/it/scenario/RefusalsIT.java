@@ -76,8 +76,9 @@ class RefusalsIT extends PairStories {
     @Test
     @LongTest
     void whileItsOwnCableIsOutSoThatSilenceProvesNothing() throws IOException {
-        pair.cutPower(pair.a);
+        // In the other order, b could prove that a is down before its cable is pulled.
         pair.world.cutLink("b", "switch");
+        pair.cutPower(pair.a);
         try {
             Reply reply = refused("failover", Pair.GROUP);
             // nor is the replica in sync without a proof, once b has noticed that it lost its primary
