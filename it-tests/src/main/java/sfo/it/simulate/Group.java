@@ -366,6 +366,7 @@ final class Group {
     boolean rests() {
         return parts().filter(Part::hasPart).allMatch(part -> part.node.answers() && part.agrees() && !part.abstains())
                 && those(Part::isOpen).equals(List.of(anyMember().claim().appliance()))
+                && parts().noneMatch(Part::isAdjusting)
                 && !lacksRedundancy(on(anyMember().claim().appliance()));
     }
 

@@ -311,6 +311,7 @@ final class Hands {
     /** @param served whether the group is served here already, and only changed or repaired */
     private String act(Step step, boolean served) {
         Resource resource = step.resource();
+        boolean wasOpen = isOpen();
         if (resource instanceof Resource.PrimaryVolume p) {
             // As in PrimaryAdapter, a running primary keeps its link when its volume is changed.
             boolean running = served && part.isPrimary() && !part.side.broken && part.side.claim.equals(p.claim());
@@ -353,7 +354,7 @@ final class Hands {
         if (resource instanceof Resource.OpenInterface) {
             world.tell(part.name + " OPENS" + part.group.of());
             // An interface that reopens under an expired lease passes nothing, just as before it closed.
-            if (!served || part.passes()) {
+            if (!(served || wasOpen) || part.passes()) {
                 part.group.opened(part, part.lossPutUpWith());
             }
         }

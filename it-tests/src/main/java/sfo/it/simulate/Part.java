@@ -154,6 +154,10 @@ final class Part {
         return !gated || world.now() < passUntil;
     }
 
+    boolean isAdjusting() {
+        return sagas.values().stream().anyMatch(Saga::isAdjusting);
+    }
+
     /** A member, whatever became of its journal; or one that votes, by what it knows. */
     boolean hasPart() {
         return group.isMember(this)

@@ -117,6 +117,10 @@ final class Saga {
         }
     }
 
+    boolean isAdjusting() {
+        return state.adjusting().isPresent();
+    }
+
     void adjust(SagaRequest.Adjust order) {
         if (looking || asked.isPresent() || state.adjusting().isPresent()) {
             part.node.later(20, () -> adjust(order));

@@ -132,7 +132,9 @@ class SimulationTest {
                 2_077_001_052L,
                 1_077_000_421L,
                 1_201_842_150L,
-                6_139_160_852L
+                6_139_160_852L,
+                3_712_345_068L,
+                2_712_346_320L
             })
     void schedulesThatOnceFailedHold(long seed) {
         assertThat(Simulation.run(new Core(), seed).violation()).isEmpty();
