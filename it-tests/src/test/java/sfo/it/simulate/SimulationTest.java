@@ -134,7 +134,8 @@ class SimulationTest {
                 1_201_842_150L,
                 6_139_160_852L,
                 3_712_345_068L,
-                2_712_346_320L
+                2_712_346_320L,
+                3_838_380_246L
             })
     void schedulesThatOnceFailedHold(long seed) {
         assertThat(Simulation.run(new Core(), seed).violation()).isEmpty();

@@ -11,6 +11,7 @@ import java.util.function.Consumer;
 import sfo.agent.rules.group.LeaseRules;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.readiness.VoteRules;
 import sfo.protocol.events.GroupEvent;
@@ -65,7 +66,7 @@ public final class LeaseMachine {
     }
 
     private void renew(boolean alone) {
-        if (context.journal().conflict().isPresent()) {
+        if (context.journal().conflict().isPresent() || isStillReleasing()) {
             return;
         }
         OptionalLong confirmedAt = LeaseRules.confirmed(
@@ -81,6 +82,18 @@ public final class LeaseMachine {
         } else if (alone) {
             extendFrom(context.now().nanos());
         }
+    }
+
+    /**
+     * Whether the claim came back while the resources are being released for another appliance's. The mirrors may have
+     * stopped holding writes because the lease had expired, so no client may reach them again (I4).
+     */
+    private boolean isStillReleasing() {
+        return context.claim().isGivenBack()
+                && context.journal().openOperation().isPresent()
+                && context.journal().openOperation().equals(context.journal().servingSaga())
+                && context.operation().request(OperatorRequest.Planned.class).isEmpty()
+                && context.operation().request(OperatorRequest.Undo.class).isEmpty();
     }
 
     private void extendFrom(long start) {
