@@ -81,7 +81,10 @@ class CrashIT {
         pair.normal();
         pair.b.kill();
         pair.b.start("sfo.crash=" + round.failover());
-        pair.until("b is back", pair::isNormal);
+        // The lease of a expires if b takes long to start.
+        pair.until(
+                "b is back, and a answers",
+                () -> pair.isNormal() && pair.onTheWire().contains("a"));
         pair.write("records", round + " before");
         Tree mirrored = pair.tree(pair.b).withoutMirrorsNames();
         pair.cutPower(pair.a);
