@@ -11,7 +11,6 @@ import java.util.function.Consumer;
 import sfo.agent.rules.group.LeaseRules;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.MemberEffect;
-import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.readiness.VoteRules;
 import sfo.protocol.events.GroupEvent;
@@ -85,15 +84,13 @@ public final class LeaseMachine {
     }
 
     /**
-     * Whether the claim came back while the resources are being released for another appliance's. The mirrors may have
-     * stopped holding writes because the lease had expired, so no client may reach them again (I4).
+     * Whether the resources are being released under a claim that was given back. While the other claim stood, the
+     * mirrors may have stopped holding writes, so no client may reach them again (I4).
      */
     private boolean isStillReleasing() {
         return context.claim().isGivenBack()
                 && context.journal().openOperation().isPresent()
-                && context.journal().openOperation().equals(context.journal().servingSaga())
-                && context.operation().request(OperatorRequest.Planned.class).isEmpty()
-                && context.operation().request(OperatorRequest.Undo.class).isEmpty();
+                && context.journal().openOperation().equals(context.journal().servingSaga());
     }
 
     private void extendFrom(long start) {
