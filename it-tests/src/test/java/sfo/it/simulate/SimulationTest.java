@@ -135,7 +135,8 @@ class SimulationTest {
                 6_139_160_852L,
                 3_712_345_068L,
                 2_712_346_320L,
-                3_838_380_246L
+                3_838_380_246L,
+                5_276_594_043L
             })
     void schedulesThatOnceFailedHold(long seed) {
         assertThat(Simulation.run(new Core(), seed).violation()).isEmpty();

@@ -244,11 +244,12 @@ public final class ReplicaVote {
         }
     }
 
-    /** Ends the links that were made under the other rule. The resync that follows makes them again. */
+    /** Ends the links that can never be recorded as current. The resync that follows makes them again. */
     public void onTick() {
         if (context.isActive() && context.journal().openOperation().isEmpty() && mayWriteAlone()) {
             primaries().stream()
-                    .filter(mirror -> mirror.has(Hold.STALE) && mirror.sync() == Sync.REPLICATING)
+                    .filter(mirror -> mirror.sync() == Sync.REPLICATING)
+                    .filter(mirror -> mirror.has(Hold.STALE) || (mirror.has(Hold.ON) && !isProtected(mirror)))
                     .forEach(mirror -> context.emit(new MemberEffect.DropMirror(volume(mirror), mirror.link())));
         }
     }
