@@ -26,8 +26,7 @@ import sfo.protocol.model.Reason;
         description = {
             "Create or update a group so that it matches a HOCON or JSON file, such as one from sfo export.",
             "The whole file is validated, and the differences are shown, before anything changes. If the command is"
-                    + " interrupted, repeat it. It never removes or erases a volume. Run it on the active appliance, or on"
-                    + " the home of a new group."
+                    + " interrupted, repeat it. It never removes or erases a volume. Run it on any member."
         },
         footer = {"", "Examples:", "  sfo apply g1.conf --dry-run", "  sfo apply g1.conf --prune -y"})
 final class ApplyCommand extends Subcommand {
@@ -55,7 +54,7 @@ final class ApplyCommand extends Subcommand {
         ApplyPlan plan;
         try {
             ApplyPlan.Site site = site(status);
-            plan = StandaloneFile.read(session().console.folder().resolve(file), top -> ApplyPlan.of(top, site, prune));
+            plan = StandaloneFile.read(session().console.file(file), top -> ApplyPlan.of(top, site, prune));
         } catch (SettingsErrors e) {
             return Answer.of(ExitCode.USAGE, file + " is invalid. No changes were made.\n" + e.getMessage())
                     .with(new Problems(e.problems()));
@@ -160,8 +159,7 @@ final class ApplyCommand extends Subcommand {
         List<String> arguments = new ArrayList<>(command.arguments());
         arguments.addAll(List.of(more));
         arguments.addAll(List.of("--json", "-y", "--reason=" + operator().reason()));
-        CapturedConsole console = new CapturedConsole(
-                80, session().console.gone(), Optional.of(session().console.folder()));
+        CapturedConsole console = new CapturedConsole(80, session().console.gone(), Optional.of(session().console));
         CommandRunner.run(arguments, session().on(console));
         return Json.read(console.out.toString().strip(), Answer.class);
     }

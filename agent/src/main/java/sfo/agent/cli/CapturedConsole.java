@@ -12,13 +12,13 @@ final class CapturedConsole implements Console {
     final StringBuilder err = new StringBuilder();
     private final int width;
     private final CompletionStage<Void> gone;
-    private final Optional<Path> folder;
+    private final Optional<Console> files;
 
-    /** @param folder empty if the command may not read files */
-    CapturedConsole(int width, CompletionStage<Void> gone, Optional<Path> folder) {
+    /** @param files the console whose files the command reads; empty if it may read none */
+    CapturedConsole(int width, CompletionStage<Void> gone, Optional<Console> files) {
         this.width = width;
         this.gone = gone;
-        this.folder = folder;
+        this.files = files;
     }
 
     @Override
@@ -38,7 +38,16 @@ final class CapturedConsole implements Console {
 
     @Override
     public Path folder() {
-        return folder.orElseThrow(() -> new Session.Usage("files cannot be read for another appliance"));
+        return files().folder();
+    }
+
+    @Override
+    public Path file(String name) {
+        return files().file(name);
+    }
+
+    private Console files() {
+        return files.orElseThrow(() -> new Session.Usage("files cannot be read for another appliance"));
     }
 
     @Override

@@ -159,6 +159,17 @@ public final class CommandRunner {
         return exit;
     }
 
+    /** The innermost subcommand with its arguments. Runs nothing. */
+    static CommandLine.ParseResult parse(List<String> argv) {
+        List<String> rewritten = Aliases.rewrite(argv);
+        CommandLine.ParseResult parsed =
+                tree(rewritten, 80, subcommand -> {}).parseArgs(rewritten.toArray(String[]::new));
+        while (parsed.hasSubcommand()) {
+            parsed = parsed.subcommand();
+        }
+        return parsed;
+    }
+
     private static int usage(CommandLine.ParameterException e, StringWriter err) {
         PrintWriter text = new PrintWriter(err);
         String name = e.getCommandLine().getCommandSpec().qualifiedName();

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import sfo.agent.cli.CommandRunner;
+import sfo.agent.cli.CommandForwarder;
 import sfo.agent.cli.command.Console;
 import sfo.agent.cli.render.Render;
 import sfo.agent.operations.Operations;
@@ -165,7 +165,7 @@ final class Connection {
     /** On the command's own thread. */
     void carryOut(Frame sent, Supplier<Operations> operations) {
         try {
-            end(CommandRunner.run(
+            end(CommandForwarder.run(
                     sent.texts(Frame.ARGV), new ConnectedConsole(this, sent), operations, uid, named(sent)));
         } catch (Console.Gone e) {
             LOG.debug("{}: {}", user, e.getMessage());

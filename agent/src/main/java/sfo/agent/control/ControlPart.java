@@ -9,6 +9,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
+import sfo.agent.cli.ForwardedCommands;
 import sfo.agent.cli.ReadOnlyCommands;
 import sfo.agent.membership.PeerEndpoint;
 import sfo.agent.operations.Operations;
@@ -16,6 +17,7 @@ import sfo.agent.runtime.AgentContext;
 import sfo.agent.runtime.Part;
 import sfo.agent.startup.StartRefused;
 import sfo.protocol.control.ExitCode;
+import sfo.protocol.peer.ForwardedCommand;
 import sfo.protocol.peer.RemoteCommand;
 
 /** Runs the control socket outside the actor system, so that clients get a response while it restarts. */
@@ -34,16 +36,31 @@ public final class ControlPart implements Part {
     @Override
     public void open(AgentContext agent) {
         Supplier<Operations> supplier = operations.apply(agent);
-        endpoints = List.of(new PeerEndpoint<>(RemoteCommand.PATH, RemoteCommand.class, (caller, command) -> {
-            boolean known = agent.settings().peers().stream()
-                    .anyMatch(peer -> peer.appliance().equals(caller));
-            return known
-                    ? ReadOnlyCommands.run(command, supplier, caller)
-                    : new RemoteCommand.Output(
-                            ExitCode.REFUSED.code(),
-                            "",
-                            caller + " is not a peer of " + agent.settings().appliance() + "\n");
-        }));
+        PeerEndpoint<RemoteCommand> readOnly =
+                new PeerEndpoint<>(RemoteCommand.PATH, RemoteCommand.class, (caller, command) -> {
+                    boolean known = agent.settings().peers().stream()
+                            .anyMatch(peer -> peer.appliance().equals(caller));
+                    return known
+                            ? ReadOnlyCommands.run(command, supplier, caller)
+                            : new RemoteCommand.Output(
+                                    ExitCode.REFUSED.code(),
+                                    "",
+                                    caller + " is not a peer of "
+                                            + agent.settings().appliance() + "\n");
+                });
+        ForwardedCommands forwarded =
+                new ForwardedCommands(patient(supplier), agent.settings().run());
+        endpoints = List.of(
+                readOnly,
+                new PeerEndpoint<>(
+                        ForwardedCommand.PATH,
+                        ForwardedCommand.class,
+                        (caller, request) -> agent.settings().peers().stream()
+                                        .anyMatch(peer -> peer.appliance().equals(caller) && !peer.witness())
+                                ? forwarded.answer(caller, request)
+                                : ForwardedCommand.Events.refused(
+                                        "it accepts changes only from peers that are not witnesses"),
+                        ForwardedCommands.MAX_REQUEST_BYTES));
         try {
             server = ControlServer.start(agent.settings().socket(), patient(supplier));
         } catch (IOException e) {

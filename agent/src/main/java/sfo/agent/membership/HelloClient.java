@@ -1,6 +1,7 @@
 package sfo.agent.membership;
 
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -9,12 +10,14 @@ import java.net.http.HttpTimeoutException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
@@ -83,6 +86,21 @@ public final class HelloClient implements AutoCloseable {
         return http.sendAsync(post, HttpResponse.BodyHandlers.ofString())
                 .thenApply(answer -> Json.read(body(peer, path, answer), result))
                 .orTimeout(RESULT.toSeconds(), TimeUnit.SECONDS);
+    }
+
+    /** Why a call of {@link #post} failed, for an operator. */
+    public static String describe(Throwable error) {
+        Throwable cause =
+                error instanceof CompletionException ? Objects.requireNonNullElse(error.getCause(), error) : error;
+        if (cause instanceof TimeoutException || cause instanceof HttpTimeoutException) {
+            return "timed out";
+        }
+        if (cause instanceof PeerEndpoint.Unknown) {
+            return "its agent is an older release";
+        }
+        return cause instanceof ConnectException
+                ? "cannot connect to its agent"
+                : Objects.requireNonNullElse(cause.getMessage(), cause.toString());
     }
 
     private static String body(Settings.Peer peer, String path, HttpResponse<String> answer) {

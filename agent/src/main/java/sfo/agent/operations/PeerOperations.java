@@ -2,6 +2,7 @@ package sfo.agent.operations;
 
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import sfo.protocol.peer.ForwardedCommand;
 import sfo.protocol.peer.RemoteCommand;
 
 /** Requests to the agents of other appliances. */
@@ -24,4 +25,7 @@ public interface PeerOperations {
 
     /** Runs a command on another appliance, which refuses it unless it is read-only. Completes within 15 s. */
     CompletionStage<Reply> run(String appliance, RemoteCommand command);
+
+    /** Fails with a message for the operator if the other agent does not answer within 15 s, or is too old. */
+    CompletionStage<ForwardedCommand.Events> forward(String appliance, ForwardedCommand request);
 }

@@ -121,6 +121,7 @@ public final class FakeOperations
             new Views.FoundView("drbd:web-1", 10L << 30, "", "Secondary, UpToDate", ""),
             new Views.FoundView("drbd:web-2", 20L << 30, "", "Secondary, UpToDate", ""));
     volatile List<String> appliances = List.of("b", "a");
+    volatile String stateOfA = "unreachable";
     volatile List<String> onlyVote = List.of();
     public volatile CompletionStage<Answer> outcome = completedFuture(Answer.done("Done."));
 
@@ -207,7 +208,7 @@ public final class FakeOperations
                 "boot-1",
                 List.of(
                         new Views.MemberView(
-                                "a", "10.77.0.11:7800", "unreachable", false, false, Optional.of(NOW.minusSeconds(42))),
+                                "a", "10.77.0.11:7800", stateOfA, false, false, Optional.of(NOW.minusSeconds(42))),
                         new Views.MemberView("b", "10.77.0.12:7800", "up", true, true, Optional.of(NOW))),
                 List.copyOf(groups)));
     }

@@ -1,10 +1,12 @@
 package sfo.agent.cli;
 
+import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import sfo.agent.operations.Operations;
 import sfo.agent.operations.PeerOperations;
+import sfo.protocol.peer.ForwardedCommand;
 import sfo.protocol.peer.RemoteCommand;
 
 /** Appliance a, whose peer b answers from the given operations. */
@@ -23,5 +25,10 @@ record FakePeers(Operations peer) implements PeerOperations {
     public CompletionStage<Reply> run(String appliance, RemoteCommand command) {
         return CompletableFuture.completedFuture(
                 new Reply(appliance, Outcome.ANSWERED, ReadOnlyCommands.run(command, () -> peer, self())));
+    }
+
+    @Override
+    public CompletionStage<ForwardedCommand.Events> forward(String appliance, ForwardedCommand request) {
+        return CompletableFuture.failedFuture(new IOException("cannot connect to its agent"));
     }
 }

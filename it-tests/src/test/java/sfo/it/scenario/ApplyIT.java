@@ -74,8 +74,8 @@ class ApplyIT {
             assertThat(pair.a.sfo("export", GROUP).codes()).containsExactly("NOT-FOUND");
 
             String[] first = apply(FIRST);
-            pair.a.sfo(first); // A member on a busy machine may be too slow to agree at first.
-            pair.a.must(first);
+            pair.b.sfo(first); // A member on a busy machine may be too slow to agree at first.
+            pair.b.must(first);
             pair.normal();
             pair.write("records", "kept");
             assertThat(actions(pair.a.must(first))).isEmpty();
@@ -88,8 +88,7 @@ class ApplyIT {
             assertThat(pair.a.sfo("target", "destroy", GROUP, "none", "-y").codes())
                     .containsExactly("NOT-FOUND");
 
-            assertThat(pair.b.sfo(apply(SECOND)).exit()).isEqualTo(3);
-            assertThat(changed(pair.a.must(apply(SECOND)))).isTrue();
+            assertThat(changed(pair.b.must(apply(SECOND)))).isTrue();
             Reply again = pair.a.must(apply(SECOND));
             assertThat(changed(again)).isFalse();
             assertThat(actions(again)).containsExactly("KEEP", "KEEP");

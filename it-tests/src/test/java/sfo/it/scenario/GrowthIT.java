@@ -47,7 +47,7 @@ class GrowthIT extends AdminScenario {
         expect(2, "a", "cdp grow tank --size 200M");
         assertThat(expect(3, "a", "cdp grow tank --size 900T").codes()).containsOnly("BACKING-UNUSABLE");
         assertThat(expect(3, "a", "cdp grow pool --size 700M").out()).contains("b: " + second);
-        expect(3, "b", "cdp grow tank --size 600M");
+        expect(0, "b", "cdp grow tank --size 600M --dry-run");
         expect(3, "a", "target grow demo vm --size 400M");
         expect(0, "a", "cdp grow tank --size 800M --dry-run");
         assertThat(List.of(image("a"), image("b")))

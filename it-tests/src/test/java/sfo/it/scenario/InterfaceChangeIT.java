@@ -64,7 +64,7 @@ class InterfaceChangeIT extends PairStories {
         assertThat(set(pair.a, "--slot fo1 --no-gateway -y", 2)).contains("one of fo0");
         assertThat(set(pair.a, "--lease 5 --dry-run", 2)).contains("--dry-run requires");
         assertThat(set(pair.a, "--nic b=eth9 -y", 3)).contains("NIC-MISSING");
-        assertThat(set(pair.b, "--no-gateway -y", 3)).contains("WRONG-APPLIANCE");
+        assertThat(set(pair.b, "--nic b=eth9 -y", 3)).contains("NIC-MISSING");
         assertThat(isOnly(Pair.ADDRESS)).isTrue();
     }
 

@@ -19,11 +19,7 @@ import sfo.testing.LongTest;
 class TargetsIT extends PairStories {
     @Test
     void aTargetIsMadeTakenOverGivenBackAndTakenAwayAndItsDisksStayWhatTheyAre() throws Exception {
-        assertThat(pair.b
-                        .sfo("target", "create", Pair.GROUP, "vm", "--volume", "tank", "--size", "16M")
-                        .text())
-                .contains("run the command on a");
-        Reply made = pair.a.must("target", "create", Pair.GROUP, "vm", "--volume", "tank", "--size", "16M");
+        Reply made = pair.b.must("target", "create", Pair.GROUP, "vm", "--volume", "tank", "--size", "16M");
         assertThat(made.text()).isEqualTo("target vm was created");
         assertThat(pair.a
                         .sfo("target", "create", Pair.GROUP, "vm", "--volume", "tank", "--size", "16M")

@@ -38,9 +38,9 @@ class UsersIT extends AdminScenario {
         assertThat(expect(3, "a", "user add demo thief --uid 4002 --no-password")
                         .out())
                 .contains("belongs to other");
-        assertThat(expect(3, "b", "user passwd demo alice --password " + password("x"))
-                        .text())
-                .contains("run the command on a");
+        assertThat(expect(2, "b", "user passwd demo nobody2 --password " + password("x"))
+                        .codes())
+                .containsExactly("NOT-FOUND");
         until("b has the accounts", () -> ids("b").equals(ids("a")));
         assertThat(ids("b")).contains("uid=70000(alice)", "70001(staff2)", "uid=4001(old)", "4500(family)");
 

@@ -23,6 +23,11 @@ public interface Console {
     /** Where the operator is: relative names of files count from there. */
     Path folder();
 
+    /** Where this agent can read a file that the operator has named. It need not exist. */
+    default Path file(String name) {
+        return folder().resolve(name);
+    }
+
     void out(String text);
 
     void err(String text);

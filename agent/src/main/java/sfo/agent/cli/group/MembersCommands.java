@@ -98,7 +98,7 @@ public final class MembersCommands {
             name = "add",
             description = {
                 "Add an appliance that can take over the group.",
-                "Run this command on the active appliance. Clients are not affected.",
+                "Clients are not affected.",
                 "In a group with mirrored volumes, the new member is a spare. Only the built-in mirror supports spares."
             },
             footer = {"", "Example: sfo group add g1 c --nic eth0"})
@@ -124,7 +124,7 @@ public final class MembersCommands {
             name = "remove",
             description = {
                 "Remove an appliance from a group.",
-                "Run this command on the active appliance, which cannot itself be removed.",
+                "The active appliance cannot be removed.",
                 "A majority of the former members and a majority of the remaining members must acknowledge the change."
             },
             footer = {"", "Example: sfo group remove g1 c"})
@@ -147,8 +147,7 @@ public final class MembersCommands {
             name = "replace",
             description = {
                 "Replace a member with another appliance.",
-                "Run this command on the active appliance. Clients are not affected. If OLD is the home"
-                        + " appliance, NEW becomes the home.",
+                "Clients are not affected. If OLD is the home" + " appliance, NEW becomes the home.",
                 "Mirrored volumes are copied to NEW. Failover is unavailable until its replicas are up to date."
                         + " The data on OLD is not erased.",
                 "Give the same name twice to rebuild the missing replicas of a standby that was reinstalled or"

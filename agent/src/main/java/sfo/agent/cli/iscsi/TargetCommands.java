@@ -62,7 +62,7 @@ public final class TargetCommands extends CommandGroup {
         }
 
         /** @return none unless one of them is given */
-        static Optional<Requests.Chap> chap(@Nullable String user, @Nullable String secret) {
+        final Optional<Requests.Chap> chap(@Nullable String user, @Nullable String secret) {
             if (user == null && secret == null) {
                 return Optional.empty();
             }
@@ -72,7 +72,8 @@ public final class TargetCommands extends CommandGroup {
             if (!secret.startsWith("/")) {
                 throw new Invalid("--chap-secret", secret, "the absolute path of a file that contains the secret");
             }
-            return Optional.of(new Requests.Chap(IscsiTarget.user(user), secret));
+            return Optional.of(new Requests.Chap(
+                    IscsiTarget.user(user), session().console.file(secret).toString()));
         }
 
         /** @param sizes as given, each of one disk on that volume */
@@ -87,7 +88,7 @@ public final class TargetCommands extends CommandGroup {
             name = "create",
             description = {
                 "Create an iSCSI target with one or more LUNs.",
-                "Run this command on the active appliance. The target is available immediately.",
+                "The target is available immediately.",
                 "Each new LUN is a fully allocated file, luns/NAME-NUMBER, on the volume. If the file exists, it is"
                         + " served with its current contents. On a synchronous mirror, a write is acknowledged when it is on"
                         + " disk on both replicas."

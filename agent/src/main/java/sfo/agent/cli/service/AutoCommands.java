@@ -130,7 +130,7 @@ final class AutoCommands extends CommandGroup {
             name = "create",
             description = {
                 "Create a scheduled auto-service.",
-                "Run this command on the active appliance. The service fails over with the group.",
+                "The service fails over with the group.",
                 "Only one service runs on a volume at a time. Runs missed during a failover or a pause are made"
                         + " up by a single run."
             },
@@ -407,7 +407,7 @@ final class AutoCommands extends CommandGroup {
             name = "run",
             description = {
                 "Run an auto-service now, even if it is disabled.",
-                "Run this command on the active appliance. If you interrupt the command, the run continues in the agent."
+                "If you interrupt the command, the run continues in the agent."
             },
             footer = {"", "Example: sfo auto run g1 nightly"})
     static final class Run extends OnService {

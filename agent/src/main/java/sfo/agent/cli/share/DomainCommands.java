@@ -24,7 +24,7 @@ final class DomainCommands extends CommandGroup {
             name = "join",
             description = {
                 "Join an Active Directory domain under the group's name.",
-                "Run this command once, on the active appliance. It applies to all members.",
+                "Run this command once. It applies to all members.",
                 "The machine account is stored on the group's first volume and fails over with it. SMB clients"
                         + " have to reconnect."
             },
@@ -77,7 +77,13 @@ final class DomainCommands extends CommandGroup {
             return session()
                     .await(operations()
                             .shares()
-                            .joinDomain(new Requests.Join(group, domain, user, password), operator()));
+                            .joinDomain(
+                                    new Requests.Join(
+                                            group,
+                                            domain,
+                                            user,
+                                            session().console.file(password).toString()),
+                                    operator()));
         }
     }
 

@@ -31,7 +31,7 @@ final class PasswordSource {
         if (file.equals("-")) {
             return valid(session.console.askSecret("").orElse(""));
         }
-        Path path = session.console.folder().resolve(file);
+        Path path = session.console.file(file);
         if (!Files.exists(path)) {
             // The value is not repeated: it may be the password itself.
             throw new Session.Usage(

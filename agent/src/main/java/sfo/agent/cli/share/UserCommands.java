@@ -71,7 +71,7 @@ final class UserCommands extends CommandGroup {
     @Command(
             name = "add",
             description = {
-                "Add a user. Run this command on the active appliance.",
+                "Add a user.",
                 "Every member gets a Unix account without a shell. An account that already exists on this appliance keeps its"
                         + " IDs and groups."
             },
@@ -123,7 +123,7 @@ final class UserCommands extends CommandGroup {
                 throw new Invalid("--server-sid", serverSid, "a SID such as S-1-5-21-11-22-33, together with --passdb");
             }
             if (passdb != null) {
-                return new Password.Copied(session().console.folder().resolve(passdb), Optional.ofNullable(serverSid));
+                return new Password.Copied(session().console.file(passdb), Optional.ofNullable(serverSid));
             }
             return noPassword ? new Password.None() : new Password.Typed(password.read(session(), name));
         }
@@ -144,7 +144,7 @@ final class UserCommands extends CommandGroup {
 
     @Command(
             name = "passwd",
-            description = "Set a user's SMB password. Run this command on the active appliance.",
+            description = "Set a user's SMB password.",
             footer = {"", "Example: sfo user passwd g1 alice"})
     static final class Passwd extends OnUser {
         @Mixin

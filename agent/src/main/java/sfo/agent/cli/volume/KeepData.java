@@ -21,8 +21,8 @@ final class KeepData {
         String self = session.await(command.operations().appliance().status()).appliance();
         String device = typed.backing().get(self);
         if (device == null) {
-            throw new Session.Usage("--keep-data requires --backing " + self
-                    + "=DEVICE; run the command on the active appliance, which must have the data");
+            throw new Session.Usage(
+                    "--keep-data requires --backing " + self + "=DEVICE; the active appliance must have the data");
         }
         Answer inspected =
                 session.await(command.operations().volumes().existingData(group.name(), typed.name(), device));

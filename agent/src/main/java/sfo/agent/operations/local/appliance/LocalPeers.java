@@ -1,18 +1,15 @@
 package sfo.agent.operations.local.appliance;
 
 import java.io.IOException;
-import java.net.ConnectException;
-import java.net.http.HttpTimeoutException;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeoutException;
 import sfo.agent.membership.HelloClient;
 import sfo.agent.membership.PeerEndpoint;
 import sfo.agent.operations.PeerOperations;
 import sfo.config.load.Settings;
 import sfo.protocol.control.ExitCode;
+import sfo.protocol.peer.ForwardedCommand;
 import sfo.protocol.peer.RemoteCommand;
 
 /** Sends commands to the hello ports of other agents. */
@@ -39,13 +36,24 @@ public final class LocalPeers implements PeerOperations {
 
     @Override
     public CompletionStage<Reply> run(String appliance, RemoteCommand command) {
+        return post(appliance, RemoteCommand.PATH, command, RemoteCommand.Output.class)
+                .thenApply(output -> new Reply(appliance, Outcome.ANSWERED, output))
+                .exceptionally(error -> failed(appliance, error.getCause() == null ? error : error.getCause()));
+    }
+
+    @Override
+    public CompletionStage<ForwardedCommand.Events> forward(String appliance, ForwardedCommand request) {
+        return post(appliance, ForwardedCommand.PATH, request, ForwardedCommand.Events.class)
+                .exceptionallyCompose(
+                        error -> CompletableFuture.failedFuture(new IOException(HelloClient.describe(error), error)));
+    }
+
+    private <R> CompletableFuture<R> post(String appliance, String path, Object request, Class<R> result) {
         return peers.stream()
                 .filter(peer -> peer.appliance().equals(appliance))
                 .findFirst()
-                .map(peer -> client.post(peer, RemoteCommand.PATH, command, RemoteCommand.Output.class))
-                .orElseGet(() -> CompletableFuture.failedFuture(new IOException("it is not a peer of " + self)))
-                .thenApply(output -> new Reply(appliance, Outcome.ANSWERED, output))
-                .exceptionally(error -> failed(appliance, error.getCause() == null ? error : error.getCause()));
+                .map(peer -> client.post(peer, path, request, result))
+                .orElseGet(() -> CompletableFuture.failedFuture(new IOException("it is not a peer of " + self)));
     }
 
     private static Reply failed(String appliance, Throwable cause) {
@@ -53,16 +61,7 @@ public final class LocalPeers implements PeerOperations {
             String text = "The agent on " + appliance + " is an older release. Upgrade it, or run the command there.\n";
             return new Reply(appliance, Outcome.TOO_OLD, new RemoteCommand.Output(ExitCode.REFUSED.code(), "", text));
         }
-        String text = "No answer from " + appliance + ": " + describe(cause) + "\n";
+        String text = "No answer from " + appliance + ": " + HelloClient.describe(cause) + "\n";
         return new Reply(appliance, Outcome.UNREACHABLE, new RemoteCommand.Output(ExitCode.NO_AGENT.code(), "", text));
-    }
-
-    private static String describe(Throwable cause) {
-        if (cause instanceof TimeoutException || cause instanceof HttpTimeoutException) {
-            return "timed out";
-        }
-        return cause instanceof ConnectException
-                ? "cannot connect to its agent"
-                : Objects.requireNonNullElse(cause.getMessage(), cause.toString());
     }
 }

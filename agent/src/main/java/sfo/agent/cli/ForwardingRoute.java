@@ -1,0 +1,128 @@
+package sfo.agent.cli;
+
+import java.nio.file.InvalidPathException;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import picocli.CommandLine;
+import sfo.agent.cli.command.Session;
+import sfo.config.load.Section;
+import sfo.config.load.SettingsErrors;
+import sfo.config.load.StandaloneFile;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.GroupDefinition;
+
+/** Decides which appliance runs a command. */
+final class ForwardingRoute {
+    /**
+     * The commands that any member accepts.  Missing here are those that
+     * delete data, that take over a group, or that read the host's own configuration.
+     */
+    static final List<String> FORWARDED = List.of(
+            "apply",
+            "group set",
+            "group add",
+            "group remove",
+            "group replace",
+            "share create",
+            "share set",
+            "share destroy",
+            "user add",
+            "user passwd",
+            "user set",
+            "user remove",
+            "domain join",
+            "domain leave",
+            "target create",
+            "target set",
+            "target grow",
+            "target destroy",
+            "service add",
+            "service remove",
+            "auto create",
+            "auto run",
+            "auto enable",
+            "auto disable",
+            "auto destroy",
+            "cdp create",
+            "cdp grow");
+
+    private static final List<String> SILENT = List.of("unreachable", "down", "absent");
+
+    private ForwardingRoute() {}
+
+    static boolean allows(List<String> arguments) {
+        List<String> rewritten = Aliases.rewrite(arguments);
+        return FORWARDED.stream()
+                .anyMatch(name -> Collections.indexOfSubList(rewritten, List.of(name.split(" "))) == 0);
+    }
+
+    /** The group's active appliance, or the home of a new group. Empty if the command runs here. */
+    static Optional<String> of(List<String> arguments, Session session) {
+        if (!allows(arguments)) {
+            return Optional.empty();
+        }
+        try {
+            CommandLine.ParseResult parsed = CommandRunner.parse(arguments);
+            if (parsed.isUsageHelpRequested()) {
+                return Optional.empty();
+            }
+            Views.StatusView status =
+                    session.await(session.operations().appliance().status());
+            List<String> names = parsed.matchedPositionalsSet().stream()
+                    .flatMap(parameter -> parameter.originalStringValues().stream())
+                    .toList();
+            Optional<String> appliance = parsed.commandSpec().name().equals("apply")
+                    ? StandaloneFile.read(session.console.file(names.get(0)), file -> forFile(file, status))
+                    : active(group -> isNamed(group, parsed.commandSpec().qualifiedName(), names), status);
+            // Some changes are made on the standby while the active appliance is down, and must not wait for it.
+            return appliance.filter(name -> status.members().stream()
+                    .anyMatch(member ->
+                            member.appliance().equals(name) && !member.self() && !SILENT.contains(member.state())));
+        } catch (CommandLine.ParameterException
+                | SettingsErrors
+                | InvalidPathException
+                | Session.NotReady
+                | CompletionException e) {
+            // The command meets the same fault here, and reports it.
+            return Optional.empty();
+        }
+    }
+
+    private static Optional<String> forFile(Section file, Views.StatusView status) {
+        return file.value("group", Function.identity())
+                .flatMap(group -> status.groups().stream()
+                                .anyMatch(view -> view.definition().name().equals(group))
+                        ? active(other -> other.name().equals(group), status)
+                        : file.value("home", Function.identity())
+                                .or(() -> file.values("members", Function.identity()).stream()
+                                        .findFirst()));
+    }
+
+    /** Some commands accept the name of a service or a volume without its group. */
+    private static boolean isNamed(GroupDefinition group, String command, List<String> names) {
+        if (names.isEmpty()) {
+            return true;
+        }
+        String first = names.get(0);
+        if (command.startsWith("sfo auto") && names.size() == 1) {
+            return group.services().stream().anyMatch(service -> service.name().equals(first));
+        }
+        return command.equals("sfo cdp grow") && !first.contains("/")
+                ? group.volume(first).isPresent()
+                : first.split("/", -1)[0].equals(group.name());
+    }
+
+    /** Empty unless exactly one group matches, and this appliance is one of its members. */
+    private static Optional<String> active(Predicate<GroupDefinition> named, Views.StatusView status) {
+        List<Views.GroupView> groups = status.groups().stream()
+                .filter(view -> named.test(view.definition()))
+                .toList();
+        return groups.size() == 1 && groups.get(0).definition().members().contains(status.appliance())
+                ? Optional.of(groups.get(0).claim().appliance())
+                : Optional.empty();
+    }
+}

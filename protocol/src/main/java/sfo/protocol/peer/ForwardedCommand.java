@@ -1,0 +1,62 @@
+package sfo.protocol.peer;
+
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * One request of the agent at which an operator typed a command, to the agent that runs it. It is posted as JSON to the
+ * hello port. The first request only registers the command, and the second starts it. Any request can be repeated.
+ * Fields are append-only.
+ *
+ * @param id random, and the same in all requests of one command
+ * @param start present in the first request only
+ * @param received how many events the caller has shown or answered
+ * @param reply to the last of those events, if that was a question
+ * @param detach whether the operator has left
+ */
+public record ForwardedCommand(String id, Optional<Start> start, long received, Optional<Reply> reply, boolean detach) {
+    public static final String PATH = "/forwarded";
+
+    /** @param directory the operator's working directory */
+    public record Start(
+            List<String> arguments,
+            int uid,
+            String user,
+            String directory,
+            boolean canAsk,
+            boolean terminal,
+            int width) {}
+
+    /**
+     * @param text the operator's answer, or a file's content as Base64; empty if there is none
+     * @param permissions of that file, such as {@code rw-------}
+     */
+    public record Reply(Optional<String> text, String permissions) {}
+
+    public enum Kind {
+        OUT,
+        ERR,
+        LIVE,
+        ON_DETACH,
+        ASK,
+        ASK_SECRET,
+        /** Asks for the file whose absolute path is the event's text. */
+        FILE,
+        /** The last event. Its text is the exit code. */
+        EXIT
+    }
+
+    public record Event(Kind kind, String text) {}
+
+    /**
+     * The response.
+     *
+     * @param events those after the ones that the caller has received
+     * @param refusal empty unless the agent does not know the command, or does not run it
+     */
+    public record Events(List<Event> events, String refusal) {
+        public static Events refused(String why) {
+            return new Events(List.of(), why);
+        }
+    }
+}
