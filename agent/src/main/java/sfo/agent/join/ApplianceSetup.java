@@ -69,16 +69,19 @@ public final class ApplianceSetup implements AutoCloseable {
         }
     }
 
-    /** Sets up the first appliance with a new CA, and returns the first token. */
-    public static JoinToken.Issued init(NewAppliance appliance, int joinPort, Duration validity, Clock clock)
-            throws JoinRefused {
+    /** Sets up the first appliance with a new CA, and returns that many tokens. */
+    public static List<JoinToken.Issued> init(
+            NewAppliance appliance, int joinPort, int count, Duration validity, Clock clock) throws JoinRefused {
         try (ApplianceSetup setup = new ApplianceSetup(appliance)) {
             Settings settings = setup.stage(appliance.settingsText(Optional.of(joinPort)), List.of());
             checkAddresses(settings);
             Keys.make(setup.staging, List.of(settings.appliance()));
-            JoinToken.Issued token = new TokenStore(settings, clock).issue(validity, Optional.empty());
+            List<JoinToken.Issued> tokens = new ArrayList<>();
+            while (tokens.size() < count) {
+                tokens.add(new TokenStore(settings, clock).issue(validity, Optional.empty()));
+            }
             setup.publish(settings);
-            return token;
+            return tokens;
         } catch (IOException | StartRefused e) {
             throw new JoinRefused("cannot set up " + appliance.directory() + ": " + e, e);
         }

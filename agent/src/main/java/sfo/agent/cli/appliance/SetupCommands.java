@@ -3,6 +3,7 @@ package sfo.agent.cli.appliance;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -35,6 +36,7 @@ import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Engine;
+import sfo.protocol.model.Invalid;
 import sfo.protocol.peer.Introduction;
 
 /** {@code sfo init} and {@code sfo join}. They run in the launcher's own process, before the appliance has an agent. */
@@ -240,11 +242,22 @@ final class SetupCommands {
                 "  sfo init --name a --address 10.77.0.11 --ping-target 10.77.0.254 -y"
             })
     static final class Init extends Setup {
+        private static final int MAX_TOKENS = 20;
+
+        /** @param token the first of the tokens */
+        record Tokens(String token, Instant expires, List<String> tokens) {}
+
         @Option(
                 names = "--join-port",
                 paramLabel = "PORT",
                 description = "The port on which other appliances join. Default: 7803.")
         int joinPort = Settings.Joining.PORT;
+
+        @Option(
+                names = "--tokens",
+                paramLabel = "N",
+                description = "Create N join tokens, one for each further appliance. Default: 1.")
+        int count = 1;
 
         @Mixin
         TokenCommands.Validity validity = new TokenCommands.Validity();
@@ -252,13 +265,23 @@ final class SetupCommands {
         @Override
         Answer setUp() throws JoinRefused {
             Duration valid = validity.duration();
+            if (count < 1 || count > MAX_TOKENS) {
+                throw new Invalid("--tokens", count, "a number from 1 to " + MAX_TOKENS);
+            }
             NewAppliance appliance = choose(HostDefaults.address(), false, "ping targets, one per network");
-            return finish(appliance, List.of(), ApplianceSetup.init(appliance, joinPort, valid, Clock.systemUTC()));
+            List<JoinToken.Issued> issued = ApplianceSetup.init(appliance, joinPort, count, valid, Clock.systemUTC());
+            return finish(
+                    appliance,
+                    List.of(),
+                    new Tokens(
+                            issued.get(0).token(),
+                            issued.get(0).expires(),
+                            issued.stream().map(JoinToken.Issued::token).toList()));
         }
 
         @Override
         protected String render(Object body) {
-            return summary + TokenCommands.instructions((JoinToken.Issued) body);
+            return summary + TokenCommands.instructions(((Tokens) body).tokens(), ((Tokens) body).expires());
         }
     }
 

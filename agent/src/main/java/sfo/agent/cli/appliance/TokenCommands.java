@@ -1,9 +1,12 @@
 package sfo.agent.cli.appliance;
 
 import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -43,9 +46,11 @@ final class TokenCommands extends CommandGroup {
     }
 
     /** Not wrapped, so that the command can be copied. */
-    static String instructions(JoinToken.Issued issued) {
-        return "On the new appliance, run:\n\n  sfo join " + issued.token() + "\n\nThe token works once, until "
-                + issued.expires() + ". Keep it secret.\n";
+    static String instructions(List<String> tokens, Instant expires) {
+        boolean one = tokens.size() == 1;
+        return (one ? "On the new appliance, run:\n\n" : "On each new appliance, run one of these:\n\n")
+                + tokens.stream().map(token -> "  sfo join " + token + "\n").collect(Collectors.joining())
+                + (one ? "\nThe" : "\nEach") + " token works once, until " + expires + ". Keep it secret.\n";
     }
 
     @Command(
@@ -71,7 +76,8 @@ final class TokenCommands extends CommandGroup {
 
         @Override
         protected String render(Object body) {
-            return instructions((JoinToken.Issued) body);
+            JoinToken.Issued issued = (JoinToken.Issued) body;
+            return instructions(List.of(issued.token()), issued.expires());
         }
     }
 

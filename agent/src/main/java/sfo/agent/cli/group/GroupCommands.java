@@ -15,11 +15,15 @@ import sfo.agent.cli.command.Subcommand;
 import sfo.agent.cli.render.Render;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.agent.rules.definition.InterfaceRules;
+import sfo.agent.rules.definition.ProtectionRules;
 import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
+import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Mac;
 import sfo.protocol.model.MacChoice;
@@ -69,19 +73,48 @@ public final class GroupCommands extends CommandGroup {
         @picocli.CommandLine.Mixin
         GroupForm form = new GroupForm();
 
+        @Option(
+                names = "--auto-failover",
+                paramLabel = "on|off",
+                description =
+                        "Let the standby fail over by itself. This needs three voters, and a lease or a fence device on every member. Default: off.")
+        String autoFailover = "off";
+
         @Override
         protected Answer run() {
             GroupDraft draft = new GroupWizard(session(), yes).complete(name, form);
             GroupDefinition group = draft.checked();
+            if (!List.of("on", "off").contains(autoFailover)) {
+                throw new Invalid("--auto-failover", autoFailover, "on or off");
+            }
+            boolean automatic = autoFailover.equals("on");
+            if (automatic) {
+                ProtectionRules.withAutoFailover(
+                        group, Optional.of(AutoFailover.on(session().now())));
+            }
             session().console.err(Render.summary(group, session().console.width()));
             draft.notes().forEach(note -> session().console.err(note + "\n"));
             if (!session().confirmed("Create group " + group.name() + "?", yes)) {
                 return Session.unchanged();
             }
-            return follow(
+            Answer created = follow(
                     "group creation",
                     group.name(),
                     news -> operations().groups().createGroup(group, operator(), news));
+            return automatic && created.exit() == ExitCode.DONE ? withAutoFailover(group.name(), created) : created;
+        }
+
+        /** A second change, because the members check their fence devices only for a group that they know. */
+        private Answer withAutoFailover(String group, Answer created) {
+            Answer set = session().await(operations().groups().setAutoFailover(group, true, operator()));
+            return set.exit() == ExitCode.DONE
+                    ? new Answer(ExitCode.DONE, created.text() + "\n" + set.text(), created.reasons(), created.body())
+                    : new Answer(
+                            ExitCode.NEEDS_ATTENTION,
+                            "group " + group + " was created, but automatic failover is off: " + set.text()
+                                    + "\nAfter correcting this, run: sfo group set " + group + " --auto-failover on",
+                            set.reasons(),
+                            created.body());
         }
     }
 
