@@ -1,8 +1,11 @@
 package sfo.agent.operations;
 
+import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
+import sfo.protocol.model.IscsiTarget;
 
 /** Manages iSCSI targets and their LUNs. */
 public interface TargetOperations {
@@ -12,4 +15,7 @@ public interface TargetOperations {
     CompletionStage<Answer> changeTarget(Requests.TargetChange change, Requests.Operator by);
 
     CompletionStage<Answer> destroyTarget(String group, String name, Requests.Operator by);
+
+    /** Adds a target whose LUN files exist. {@code secret} is a file with the secret of its CHAP user, if it has one. */
+    CompletionStage<Answer> importTarget(String group, IscsiTarget target, Optional<Path> secret, Requests.Operator by);
 }

@@ -683,4 +683,10 @@ public final class FakeOperations
             String g, String to, boolean acceptLoss, Requests.Operator by, Consumer<Progress> listener) {
         return act("replicas " + g + " " + to + " " + acceptLoss, by, listener);
     }
+
+    @Override
+    public CompletionStage<Answer> importTarget(
+            String group, IscsiTarget target, Optional<Path> secret, Requests.Operator by) {
+        return act(target, by);
+    }
 }

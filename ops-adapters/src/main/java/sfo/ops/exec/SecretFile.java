@@ -1,9 +1,11 @@
 package sfo.ops.exec;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -41,5 +43,14 @@ public final class SecretFile {
         } catch (IOException e) {
             throw new HostException("cannot read the secrets in " + file + ": " + e, e);
         }
+    }
+
+    /** Replaces the file atomically and durably. Other users can never read it. */
+    public static void write(Path file, String text) throws IOException {
+        Path aside = file.resolveSibling(file.getFileName() + ".new");
+        Files.deleteIfExists(aside);
+        // Durable.write fills this file and renames it.
+        Files.createFile(aside, PosixFilePermissions.asFileAttribute(ITS_OWNERS));
+        Durable.write(file, text.getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -29,6 +29,10 @@ public final class ChapSecrets {
 
     private ChapSecrets() {}
 
+    public static boolean isValid(String secret) {
+        return SECRET.matcher(secret).matches();
+    }
+
     /** The one line of a file. @throws HostException unless it can be one, and nobody else can read it */
     public static String given(Path file) throws HostException {
         List<String> lines = SecretFile.lines(file);

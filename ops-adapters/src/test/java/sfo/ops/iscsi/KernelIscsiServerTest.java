@@ -141,6 +141,20 @@ class KernelIscsiServerTest extends CommandsContract<IscsiServer> {
     }
 
     @Test
+    void anImportedDiskKeepsTheNumberZeroAndItsLongSerial() throws Exception {
+        IscsiTarget made = target("old", 1, 1);
+        Lun zero = new Lun(0, "tank", made.luns().get(0).path(), BYTES, "6f1b0c52-7c1e-4d0a-9d55-0a1b2c3d4e5f");
+        IscsiTarget old = new IscsiTarget("old", made.iqn(), 1, List.of(zero), List.of(ME), List.of());
+        adapter().apply(server(old), call());
+        new AnsweringTargetsAdapter((group, volume) -> dir.resolve("vol"))
+                .apply(new AnsweringTargets(lab.group, List.of(old), ADDRESS), call());
+        assertThat(adapter().holds(server(old), adapter().inspect(server(old), call())))
+                .isTrue();
+        lab.open();
+        assertThat(io(ME, old, 0, "write -P 7 8k 4k")).contains("wrote 4096/4096");
+    }
+
+    @Test
     void onlyThoseComeInWhoMayAndTargetsChange() throws Exception {
         IscsiTarget named = target("named", 1, 1, List.of(ME), Optional.empty());
         IscsiTarget open = target("open", 2, 1);

@@ -41,7 +41,9 @@ public enum Feature {
     /** On managed DRBD, the agent holds writes, changes its peer, takes snapshots and converts volumes. */
     DRBD_ENGINE,
     /** The agent accepts a lease that {@linkplain Lease#isShort is short}, and confirms it at once. */
-    SHORT_LEASE;
+    SHORT_LEASE,
+    /** The agent accepts a LUN that {@linkplain Lun#needsImportSupport has the number 0 or another server's serial}. */
+    IMPORTED_LUNS;
 
     /** The names of all features of this build. */
     public static List<String> supported() {

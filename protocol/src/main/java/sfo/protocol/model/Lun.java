@@ -17,8 +17,8 @@ public record Lun(int number, String volume, String path, long bytes, String ser
     }
 
     public Lun {
-        if (number < 1 || number > 255) {
-            throw new Invalid("LUN", number, "1 to 255");
+        if (number < 0 || number > 255) {
+            throw new Invalid("LUN", number, "0 to 255");
         }
         Names.name("volume", volume);
         Names.path(path);
@@ -29,8 +29,14 @@ public record Lun(int number, String volume, String path, long bytes, String ser
         if (bytes < LEAST || bytes % BLOCK != 0) {
             throw new Invalid("size", bytes, "at least 16 MiB and a multiple of " + BLOCK + " bytes");
         }
-        if (!serial.matches("[0-9A-Za-z]{8,32}")) {
-            throw new Invalid("serial", serial, "8 to 32 letters and digits");
+        if (!serial.matches("[0-9A-Za-z][0-9A-Za-z._-]{0,35}")) {
+            throw new Invalid(
+                    "serial", serial, "1 to 36 letters, digits, '.', '_' and '-', beginning with a letter or digit");
         }
+    }
+
+    /** Whether only an agent with {@link Feature#IMPORTED_LUNS} can read it. */
+    public boolean needsImportSupport() {
+        return number == 0 || !serial.matches("[0-9A-Za-z]{8,32}");
     }
 }

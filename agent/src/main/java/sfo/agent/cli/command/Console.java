@@ -14,6 +14,11 @@ public interface Console {
         return false;
     }
 
+    /** Whether the output should say how long an operation took. Without that, equal results have equal texts. */
+    default boolean showsDuration() {
+        return true;
+    }
+
     /** Whether lines can be redrawn. */
     boolean terminal();
 

@@ -50,6 +50,7 @@ public final class Session {
     private final int uid;
     private final String user;
     private final Clock clock;
+    private Optional<Answer> answer = Optional.empty();
 
     public Session(Console console, Supplier<Operations> supplier, int uid, String user, Clock clock) {
         this.console = console;
@@ -62,6 +63,15 @@ public final class Session {
     /** The same user at another console. */
     public Session on(Console other) {
         return new Session(other, supplier, uid, user, clock);
+    }
+
+    /** The result of the command; empty if it has ended with an exception. */
+    public Optional<Answer> answer() {
+        return answer;
+    }
+
+    void answered(Answer result) {
+        answer = Optional.of(result);
     }
 
     public Instant now() {
@@ -102,9 +112,9 @@ public final class Session {
     public Answer follow(Function<Consumer<Progress>, CompletionStage<Answer>> operation, LiveSteps steps) {
         BlockingQueue<Progress> news = new ArrayBlockingQueue<>(NEWS);
         // a full queue drops the news, never the outcome
-        CompletableFuture<Answer> answer = operation.apply(news::offer).toCompletableFuture();
+        CompletableFuture<Answer> outcome = operation.apply(news::offer).toCompletableFuture();
         CompletableFuture<Object> end =
-                CompletableFuture.anyOf(answer, console.gone().toCompletableFuture());
+                CompletableFuture.anyOf(outcome, console.gone().toCompletableFuture());
         try {
             while (!end.isDone()) {
                 Progress first = news.poll(100, TimeUnit.MILLISECONDS);
@@ -112,7 +122,7 @@ public final class Session {
                     show(first, news, steps);
                 }
             }
-            Answer result = finished(answer);
+            Answer result = finished(outcome);
             Progress last = news.poll();
             if (last != null) {
                 show(last, news, steps);
@@ -175,11 +185,11 @@ public final class Session {
         if (!console.canAsk()) {
             throw new Usage("cannot prompt without a terminal; add -y to confirm: " + question);
         }
-        return ask(question, "no", answer -> {
-            return switch (answer.toLowerCase(java.util.Locale.ROOT)) {
+        return ask(question, "no", typed -> {
+            return switch (typed.toLowerCase(java.util.Locale.ROOT)) {
                 case "y", "yes" -> true;
                 case "n", "no" -> false;
-                default -> throw new Invalid("answer", answer, "yes or no");
+                default -> throw new Invalid("answer", typed, "yes or no");
             };
         });
     }

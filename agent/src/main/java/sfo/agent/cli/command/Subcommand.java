@@ -54,6 +54,7 @@ public abstract class Subcommand implements Callable<Integer> {
     @Override
     public final Integer call() {
         Answer answer = run();
+        session().answered(answer);
         if (json) {
             session()
                     .json(
@@ -118,7 +119,7 @@ public abstract class Subcommand implements Callable<Integer> {
         long begun = System.nanoTime();
         Answer answer = session().follow(operation, steps());
         String took = Render.millis((System.nanoTime() - begun) / 1_000_000);
-        return json || answer.text().isEmpty()
+        return json || answer.text().isEmpty() || !session().console.showsDuration()
                 ? answer
                 : new Answer(
                         answer.exit(), answer.text() + " (" + took + " in total)", answer.reasons(), answer.body());
@@ -162,7 +163,7 @@ public abstract class Subcommand implements Callable<Integer> {
     }
 
     /** The volume's name: as given, or the only one that the group has, or as answered. */
-    protected final String volume(@Nullable String given, GroupDefinition definition) {
+    public final String volume(@Nullable String given, GroupDefinition definition) {
         List<String> there = definition.volumes().stream().map(Volume::name).toList();
         if (given != null) {
             return volume(given, there);

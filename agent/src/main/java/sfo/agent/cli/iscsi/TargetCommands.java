@@ -34,6 +34,7 @@ import sfo.protocol.model.Names;
         description = "Manage a group's iSCSI targets.",
         subcommands = {
             TargetCommands.Create.class,
+            ImportTargets.class,
             TargetCommands.ListVerb.class,
             TargetCommands.SetVerb.class,
             GrowLun.class,
@@ -211,14 +212,18 @@ public final class TargetCommands extends CommandGroup {
 
         @Override
         protected String render(Object body) {
-            Table table = new Table("").row("GROUP", "TARGET", "LUN", "SIZE", "FILE", "SERIAL", "IQN, ACCESS");
+            Table table = table();
             ((Map<?, ?>) body)
                     .forEach((name, list) ->
                             ((List<?>) list).forEach(t -> rows(table, String.valueOf(name), (IscsiTarget) t)));
             return table.text(session().console.width());
         }
 
-        private static void rows(Table table, String group, IscsiTarget target) {
+        static Table table() {
+            return new Table("").row("GROUP", "TARGET", "LUN", "SIZE", "FILE", "SERIAL", "IQN, ACCESS");
+        }
+
+        static void rows(Table table, String group, IscsiTarget target) {
             List<String> who = target.clients().isEmpty() ? target.initiators() : target.clients();
             String known = target.iqn() + ", " + (who.isEmpty() ? "everyone" : String.join(" ", who))
                     + target.chapUser().map(user -> " as CHAP user " + user).orElse("");

@@ -6,8 +6,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.Session;
@@ -26,7 +26,6 @@ import sfo.protocol.control.Import;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Names;
-import sfo.protocol.model.Volume;
 
 @Command(
         name = "import",
@@ -55,19 +54,8 @@ final class ShareImport extends Subcommand {
                     "A configuration file of Samba (smb.conf), the kernel NFS server (exports) or NFS-Ganesha (ganesha.conf).")
     List<String> files = new ArrayList<>();
 
-    @Option(
-            names = "--root",
-            paramLabel = "OLD=VOLUME[:DIRECTORY]",
-            description = "Map the old directory OLD to a volume, or to a directory on it. Can be repeated. By default,"
-                    + " only paths under the mount points of the group's volumes are imported.")
-    List<String> roots = new ArrayList<>();
-
-    @Option(
-            names = "--volume",
-            paramLabel = "VOLUME",
-            description = "Map all other paths to this volume, keeping their full path. Same as --root /=VOLUME.")
-    @Nullable
-    String volume;
+    @Mixin
+    ImportRoots roots = new ImportRoots();
 
     @Option(names = "--dry-run", description = "Show what would be imported, without making changes.")
     boolean dryRun;
@@ -85,7 +73,7 @@ final class ShareImport extends Subcommand {
     @Override
     protected Answer run() {
         GroupDefinition definition = known(Names.name("group", group));
-        List<Root> places = places(definition);
+        List<Root> places = roots.of(this, definition);
         List<Import.Item> items;
         try {
             List<Path> paths =
@@ -134,24 +122,6 @@ final class ShareImport extends Subcommand {
         return (view.imported() < view.found() ? view.imported() + " of " : "")
                 + view.found()
                 + (view.found() == 1 ? " share" : " shares");
-    }
-
-    /** Those that were named, and where the volumes are mounted. */
-    private List<Root> places(GroupDefinition definition) {
-        List<Root> places = new ArrayList<>();
-        for (String root : roots) {
-            Root place = Root.parse(root);
-            volume(place.volume(), definition);
-            places.add(place);
-        }
-        if (volume != null) {
-            places.add(new Root("", volume(volume, definition), ""));
-        }
-        for (Volume each : definition.volumes()) {
-            places.add(new Root(
-                    operations().volumes().mountPoint(group, each.name()).toString(), each.name(), ""));
-        }
-        return places;
     }
 
     /** Assumed where the volume is not mounted. */

@@ -36,6 +36,17 @@ public final class ImportRules {
             return new Root(sides[0].replaceAll("/+$", ""), place[0], place.length == 1 ? "" : Names.path(place[1]));
         }
 
+        private String below(String path) {
+            return path.substring(old.length()).replaceFirst("^/", "");
+        }
+
+        /** Where that path is now, relative to the volume's root. */
+        String place(String path) {
+            return Stream.of(folder, below(path))
+                    .filter(part -> !part.isEmpty())
+                    .collect(Collectors.joining("/"));
+        }
+
         private boolean has(String path) {
             return (path + "/").startsWith(old + "/");
         }
@@ -104,18 +115,22 @@ public final class ImportRules {
         return share.protocol() + " " + share.name().toLowerCase(Locale.ROOT);
     }
 
-    private static Requests.NewShare placed(Import.Found found, List<Root> roots) {
-        Root root = roots.stream()
-                .filter(r -> r.has(found.path()))
+    /** The deepest root that contains a path of the former server. */
+    static Root rootOf(String old, List<Root> roots) {
+        return roots.stream()
+                .filter(r -> r.has(old))
                 .max(Comparator.comparingInt(r -> r.old().length()))
                 .orElseThrow(() -> new Invalid(
                         "path",
-                        found.path(),
+                        old,
                         "a path on a volume; map it to one, for example with --root /"
-                                + found.path().substring(1).replaceFirst("/?[^/]*$", "") + "=VOLUME"));
-        String below = found.path().substring(root.old().length()).replaceFirst("^/", "");
-        String path =
-                Stream.of(root.folder(), below).filter(part -> !part.isEmpty()).collect(Collectors.joining("/"));
+                                + old.substring(1).replaceFirst("/?[^/]*$", "") + "=VOLUME"));
+    }
+
+    private static Requests.NewShare placed(Import.Found found, List<Root> roots) {
+        Root root = rootOf(found.path(), roots);
+        String below = root.below(found.path());
+        String path = root.place(found.path());
         if (path.isEmpty()) {
             throw new Invalid(
                     "path",

@@ -53,7 +53,7 @@ public final class TargetRules {
      * tgt derives a LUN's short NAA identifier from the target ID and the LUN number, and has no setting for it. So the ID
      * differs from those of all known groups, and is scattered to make a match with another cluster unlikely.
      */
-    private static int unusedId(String serial, Stream<GroupDefinition> groups) {
+    static int unusedId(String serial, Stream<GroupDefinition> groups) {
         Set<Integer> used = groups.flatMap(group -> group.targets().stream())
                 .map(IscsiTarget::id)
                 .collect(Collectors.toSet());
@@ -66,6 +66,13 @@ public final class TargetRules {
     }
 
     static IscsiTarget admitting(GroupDefinition d, IscsiTarget target) {
+        if (!d.byKernel().contains(KernelServer.ISCSI) && target.luns().stream().anyMatch(lun -> lun.number() == 0)) {
+            throw new Invalid(
+                    "LUN",
+                    0,
+                    "1 or higher, because tgt uses LUN 0 itself; to keep the number, use the kernel's server"
+                            + " from the group's first target on: sfo group set " + d.name() + " --kernel iscsi");
+        }
         if (!target.clients().isEmpty() && d.byKernel().contains(KernelServer.ISCSI)) {
             throw new Invalid(
                     "clients of target " + target.name(),

@@ -20,6 +20,7 @@ import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Lease;
+import sfo.protocol.model.Lun;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.ReasonCode;
@@ -136,6 +137,9 @@ public final class Prerequisites {
         if (hasVolume(group, v -> v.managedDrbd().isPresent())
                 && (imaged || group.members().size() > 2 || group.autoFailover().isPresent())) {
             used.put(Feature.DRBD_ENGINE, "automatic failover, spares or snapshots with --engine drbd");
+        }
+        if (group.targets().stream().flatMap(target -> target.luns().stream()).anyMatch(Lun::needsImportSupport)) {
+            used.put(Feature.IMPORTED_LUNS, "the numbers and serials of imported LUNs");
         }
         group.drills().ifPresent(schedule -> used.put(Feature.DRILLS, "scheduled drills"));
         group.units().forEach(unit -> used.put(Feature.UNITS, "the systemd units of a group"));

@@ -55,6 +55,9 @@ public final class ShareImporter {
             if (first.isEmpty()) {
                 items.add(new Import.Skipped(
                         file.toString(), file.toString(), "the file is empty or contains only comments"));
+            } else if (TargetImporter.recognizes(text)) {
+                throw new Invalid(
+                        "file", file, "shares, but it has iSCSI targets; for those, see: sfo target import -h");
             } else if (first.get().startsWith("/") || first.get().startsWith("\"")) {
                 exports.put(file, text);
             } else if (SAMBA.matcher(text).find()) {

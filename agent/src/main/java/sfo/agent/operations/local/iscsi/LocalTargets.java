@@ -92,6 +92,15 @@ public final class LocalTargets implements TargetOperations {
     }
 
     @Override
+    public CompletionStage<Answer> importTarget(String group, IscsiTarget target, Optional<Path> secret, Operator by) {
+        return served(
+                group,
+                d -> new Wanted(Optional.empty(), target, secret),
+                "target " + target.name() + " was imported",
+                by);
+    }
+
+    @Override
     public CompletionStage<Answer> destroyTarget(String group, String name, Operator by) {
         return access.change(
                 group,
