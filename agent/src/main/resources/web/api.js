@@ -53,3 +53,8 @@ export function resource(path, maxAgeMillis, version = '') {
   }
   return entry;
 }
+
+/** Makes the next call of resource() request the path again. */
+export function forget(path) {
+  if (resources.has(path)) resources.get(path).version = null;
+}

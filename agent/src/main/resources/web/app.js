@@ -3,6 +3,7 @@
 import { agentTime } from './api.js';
 import { backupsPage } from './backups.js';
 import { command } from './command.js';
+import { dialogView, isAsking } from './confirm.js';
 import { h, mount, redraw } from './dom.js';
 import { span } from './format.js';
 import { historyPage } from './history.js';
@@ -39,18 +40,19 @@ function view() {
   const title = [headline, cluster?.self, 'simple-failover'].filter(Boolean).join(' · ');
   if (document.title !== title) document.title = title;
   return [
-    h('button.skip', { type: 'button', onclick: focusPage }, 'Skip to the content'),
-    h('aside', {},
+    h('button.skip', { type: 'button', inert: isAsking(), onclick: focusPage }, 'Skip to the content'),
+    h('aside', { inert: isAsking() },
       h('div.brand', {}, h('span.logo', {}, icon('logo')), 'simple-failover'),
       h('nav', { 'aria-label': 'Pages' }, PAGES.map(other => h('a', { href: `#${other.id}`, 'aria-current': other === page && 'page' }, icon(other.id), other.title))),
       h('div.about', {}, themeButton(), cluster && note(`Version ${cluster.version}`))),
-    h('main', { tabindex: -1 },
+    h('main', { tabindex: -1, inert: isAsking() },
       h('header.top', {}, h('h1', {}, page.title), cluster && h('span.muted', {}, 'Appliance ', h('strong', {}, cluster.self)), connection()),
       h('div.announcer', { role: 'status' }, headline),
       live.lost && lostBanner(cluster),
       page.id !== 'overview' && ['critical', 'warning', 'busy'].includes(worst?.tone)
         && h('a.notice', { class: worst.tone, href: '#overview' }, icon(worst.tone), `${worst.headline}. Open the overview.`),
       h('div.page', { key: page.id, class: live.lost && 'stale' }, content(page, cluster))),
+    dialogView(),
   ];
 }
 

@@ -18,7 +18,7 @@ export function historyPage({ groups, self, now }) {
     none: empty(`${self} has not run any operation. Each appliance keeps its own history.`),
     render: rows => h('ul.rows', {}, rows.map(operation => h('li', { key: operation.id }, h('details.operation', {},
       h('summary', {},
-        h('div', {}, h('strong', {}, `${titleOf(operation)} of ${operation.group}`), note(operation.reason)),
+        h('div', {}, h('strong', {}, [titleOf(operation), operation.group].filter(Boolean).join(' of ')), note(operation.reason)),
         muted(utc(operation.started)),
         h('div.outcome', {}, muted(durationOf(operation, now)), badge(outcomeOf(operation)))),
       timeline(operation))))),

@@ -1,5 +1,6 @@
 // The first page: each group's state and next command, the cluster, and a summary of each group.
 
+import { actionsCard } from './actions.js';
 import { adviceFor } from './advice.js';
 import { clusterDrawing } from './cluster.js';
 import { command, remedy } from './command.js';
@@ -25,6 +26,7 @@ export function adviceList(cluster) {
 export function overviewPage(cluster, lost) {
   return [
     !lost && (cluster.groups.length > 0 ? adviceList(cluster).map(verdict) : verdict(withoutGroups(cluster))),
+    !lost && actionsCard(cluster),
     cluster.groups.filter(group => group.operation).map(group => operationCard(group, cluster)),
     h('div.columns', { class: cluster.members.length > 3 && 'single' },
       card('Cluster', muted(`As seen from ${cluster.self}`), cluster.members.length > 0 ? clusterDrawing(cluster) : empty('The members are not known yet.')),

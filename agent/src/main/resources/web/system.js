@@ -1,5 +1,6 @@
 // This appliance's plugins and certificates.
 
+import { pluginButton } from './actions.js';
 import { resource } from './api.js';
 import { remedy } from './command.js';
 import { h } from './dom.js';
@@ -26,7 +27,7 @@ export function systemPage({ self, now }) {
         Plugin: plugin => h('strong', {}, plugin.name),
         Family: plugin => plugin.family,
         Version: plugin => plugin.version,
-        State: plugin => [badge(plugin.usable ? { tone: 'ok', label: 'Usable' } : { tone: 'neutral', label: 'Not usable' }), plugin.lacks.map(lack => remedy(`Needs ${lack}`))],
+        State: plugin => [badge(plugin.usable ? { tone: 'ok', label: 'Usable' } : { tone: 'neutral', label: 'Not usable' }), pluginButton(plugin), plugin.lacks.map(lack => remedy(`Needs ${lack}`))],
       }, plugin => plugin.name),
     }))),
   ];

@@ -21,7 +21,7 @@ const FINDINGS = { SILENT: 'no response', PROVES_NOTHING: 'inconclusive' };
 /** An undo or a move continues the operation that brought the group here: its kind is then "failover, undo". */
 const handsOver = operation => operation.kind.includes(',');
 
-export const titleOf = operation => words(operation.kind.replace(', ', ', then '));
+export const titleOf = operation => words(operation.kind.replace(', ', ', then ').replaceAll('-', ' '));
 
 export function outcomeOf(operation) {
   const failed = operation.steps.some(step => step.state === 'failed');
@@ -31,6 +31,7 @@ export function outcomeOf(operation) {
       if (operation.moved) return { tone: 'ok', label: 'Moved' };
       if (handsOver(operation)) return { tone: 'neutral', label: 'Released' };
       return { tone: 'warning', label: 'Rolled back' };
+    case 'FAILED': case 'INTERRUPTED': return { tone: 'critical', label: words(operation.state) };
     case 'NEEDS_ATTENTION': return { tone: 'critical', label: 'Needs attention' };
     default: return { tone: 'busy', label: words(operation.state) };
   }

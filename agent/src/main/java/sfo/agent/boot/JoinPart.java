@@ -20,7 +20,8 @@ final class JoinPart implements Part {
 
     @Override
     public void open(AgentContext agent) {
-        endpoints.add(new Renewals(agent.settings(), agent.helloClient()).endpoint());
+        Renewals renewals = new Renewals(agent.settings(), agent.helloClient());
+        endpoints.addAll(List.of(renewals.endpoint(), renewals.webEndpoint()));
         Settings.Joining joining = agent.settings().joining();
         if (joining.peersFile().isPresent()) {
             Introductions introductions = new Introductions(agent.peerRegistry(), agent.helloClient());

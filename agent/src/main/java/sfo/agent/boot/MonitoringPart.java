@@ -2,43 +2,87 @@ package sfo.agent.boot;
 
 import akka.actor.typed.javadsl.ActorContext;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.agent.cli.ReadOnlyCommands;
+import sfo.agent.join.Renewals;
+import sfo.agent.membership.PeerEndpoint;
+import sfo.agent.monitor.ActionLog;
 import sfo.agent.monitor.Monitor;
+import sfo.agent.monitor.SettingsSync;
+import sfo.agent.operations.MonitoringOperations;
 import sfo.agent.operations.Operations;
 import sfo.agent.runtime.AgentContext;
 import sfo.agent.runtime.Part;
+import sfo.agent.web.Actions;
 import sfo.agent.web.Routes;
 import sfo.agent.web.WebServer;
 import sfo.config.load.Monitoring;
 import sfo.protocol.peer.RemoteCommand;
+import sfo.protocol.peer.SharedSettings;
 
-/** Runs the monitor and the HTTP server. Both outlive the actor systems. */
+/** Runs the monitor and the HTTP servers. They outlive the actor systems. */
 final class MonitoringPart implements Part {
     private static final Logger LOG = LoggerFactory.getLogger(MonitoringPart.class);
 
     private final Monitor monitor;
+    private final SettingsSync sync;
+    private final ActionLog actionLog;
     private final Function<AgentContext, Supplier<Operations>> operations;
     private Optional<WebServer> server = Optional.empty();
+    private Optional<RemoteDashboard> remote = Optional.empty();
 
-    MonitoringPart(Monitor monitor, Function<AgentContext, Supplier<Operations>> operations) {
+    MonitoringPart(
+            Monitor monitor,
+            SettingsSync sync,
+            ActionLog actionLog,
+            Function<AgentContext, Supplier<Operations>> operations) {
         this.monitor = monitor;
+        this.sync = sync;
+        this.actionLog = actionLog;
         this.operations = operations;
     }
 
     @Override
     public void open(AgentContext agent) {
         Supplier<Operations> source = operations.apply(agent);
-        monitor.start(() -> source.get().monitoring());
+        Supplier<MonitoringOperations> observed = () -> source.get().monitoring();
+        monitor.use(SharedSettings.NONE, observed);
+        Actions actions = new Actions(source, actionLog);
         Routes routes = new Routes(
                 source,
                 monitor::latest,
-                arguments -> ReadOnlyCommands.run(new RemoteCommand(arguments, 80), source, "http"));
+                arguments -> ReadOnlyCommands.run(new RemoteCommand(arguments, 80), source, "http"),
+                actions);
         agent.settings().monitoring().http().ifPresent(http -> listen(http, routes));
+        RemoteDashboard dashboard =
+                new RemoteDashboard(agent.settings(), new Renewals(agent.settings(), agent.helloClient()), routes);
+        remote = Optional.of(dashboard);
+        sync.start(agent.settings(), agent.helloClient(), shared -> {
+            monitor.use(shared, observed);
+            actions.useToken(shared.dashboard().operatorToken());
+            return follow(dashboard, shared.dashboard());
+        });
+    }
+
+    private String follow(RemoteDashboard dashboard, SharedSettings.Dashboard wanted) throws IOException {
+        try {
+            String url = dashboard.follow(wanted);
+            monitor.clearFault("https");
+            return url;
+        } catch (IOException e) {
+            monitor.reportFault("https", e.getMessage() + "; the agent tries again every minute", "sfo dashboard set");
+            throw e;
+        }
+    }
+
+    @Override
+    public List<PeerEndpoint<?>> endpoints() {
+        return List.of(sync.endpoint());
     }
 
     /** The groups need their agent more than a dashboard, so a failure here does not stop the start. */
@@ -50,7 +94,7 @@ final class MonitoringPart implements Part {
         } catch (IOException e) {
             String why = "cannot serve HTTP on " + address + ": " + e;
             LOG.error("{}", why);
-            monitor.reportFault(why);
+            monitor.reportFault("http", why + "; correct this, then restart the agent", "systemctl restart sfo-agent");
         }
     }
 
@@ -61,6 +105,8 @@ final class MonitoringPart implements Part {
 
     @Override
     public void close() {
+        sync.close();
+        remote.ifPresent(RemoteDashboard::close);
         server.ifPresent(WebServer::close);
         monitor.close();
     }

@@ -7,7 +7,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import sfo.agent.control.ControlPart;
 import sfo.agent.group.GroupsPart;
+import sfo.agent.monitor.ActionLog;
 import sfo.agent.monitor.Monitor;
+import sfo.agent.monitor.SettingsSync;
 import sfo.agent.operations.Operations;
 import sfo.agent.operations.local.LocalOperations;
 import sfo.agent.runtime.AgentContext;
@@ -30,11 +32,13 @@ final class Parts {
         GroupsPart groups = new GroupsPart(host);
         JoinPart join = new JoinPart();
         Monitor monitor = new Monitor(settings);
+        SettingsSync sync = new SettingsSync(settings.data());
+        ActionLog actions = new ActionLog(settings.data());
         // One instance, because operations remember what is in progress.
         Map<AgentContext, Operations> shared = new HashMap<>();
         Function<AgentContext, Supplier<Operations>> operations = agent -> {
-            Operations local =
-                    shared.computeIfAbsent(agent, own -> LocalOperations.of(own, groups, join.service(), monitor));
+            Operations local = shared.computeIfAbsent(
+                    agent, own -> LocalOperations.of(own, groups, join.service(), monitor, sync, actions));
             return () -> {
                 groups.registry();
                 return local;
@@ -44,7 +48,7 @@ final class Parts {
                 groups,
                 join,
                 new ControlPart(operations),
-                new MonitoringPart(monitor, operations),
+                new MonitoringPart(monitor, sync, actions, operations),
                 new ShutdownHandover(host, operations));
     }
 

@@ -32,6 +32,11 @@ final class CapturedConsole implements Console {
     }
 
     @Override
+    public boolean showsDuration() {
+        return false;
+    }
+
+    @Override
     public int width() {
         return width;
     }

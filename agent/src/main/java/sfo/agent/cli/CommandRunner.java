@@ -203,7 +203,7 @@ public final class CommandRunner {
         return ExitCode.NEEDS_ATTENTION.code();
     }
 
-    private static ExitCode exitCode(int code) {
+    static ExitCode exitCode(int code) {
         for (ExitCode exit : ExitCode.values()) {
             if (exit.code() == code) {
                 return exit;

@@ -111,9 +111,8 @@ final class ForwardingRoute {
         if (command.startsWith("sfo auto") && names.size() == 1) {
             return group.services().stream().anyMatch(service -> service.name().equals(first));
         }
-        return command.equals("sfo cdp grow") && !first.contains("/")
-                ? group.volume(first).isPresent()
-                : first.split("/", -1)[0].equals(group.name());
+        boolean onlyVolume = command.equals("sfo cdp grow") && !first.contains("/");
+        return onlyVolume ? group.volume(first).isPresent() : first.split("/", -1)[0].equals(group.name());
     }
 
     /** Empty unless exactly one group matches, and this appliance is one of its members. */

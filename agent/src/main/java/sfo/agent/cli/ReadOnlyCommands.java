@@ -37,7 +37,7 @@ public final class ReadOnlyCommands {
             "plugin list");
 
     private static final Duration LIMIT = Duration.ofSeconds(12);
-    private static final int NOBODY = 65534;
+    static final int NOBODY = 65534;
 
     private ReadOnlyCommands() {}
 

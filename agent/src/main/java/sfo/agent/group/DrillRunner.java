@@ -29,17 +29,30 @@ public final class DrillRunner {
         this.self = self;
     }
 
+    /** Refuses the drill, or says what it would do. */
+    public Answer preview(GroupViews.Known known) {
+        GroupDefinition group = known.state().definition().orElseThrow();
+        List<Reason> against = DrillRules.against(known, self);
+        if (!against.isEmpty() || runner.host().drills().isEmpty()) {
+            return Answer.refused(
+                    "cannot run a drill of group " + group.name()
+                            + (against.isEmpty() ? ": embedded volumes cannot be copied" : ""),
+                    against);
+        }
+        return Answer.done("A drill of group " + group.name() + " on " + self
+                + " would mount copies of the replicas, start the servers without a network, read every share and LUN, and check"
+                + " the file systems. Clients are not affected.\nNot tested:\n"
+                + String.join("\n", DrillRules.untested(group)));
+    }
+
     /** The body of the answer is a {@link Drill}, unless the drill was refused. */
     public CompletionStage<Answer> run(GroupViews.Known known, Consumer<Progress> progress) {
         GroupDefinition group = known.state().definition().orElseThrow();
-        List<Reason> against = DrillRules.against(known, self);
-        Optional<Drills> drills = runner.host().drills();
-        if (!against.isEmpty() || drills.isEmpty()) {
-            return completedFuture(Answer.refused(
-                    "cannot run a drill of group " + group.name()
-                            + (against.isEmpty() ? ": embedded volumes cannot be copied" : ""),
-                    against));
+        Answer preview = preview(known);
+        if (preview.exit() != ExitCode.DONE) {
+            return completedFuture(preview);
         }
+        Optional<Drills> drills = runner.host().drills();
         String name = drills.get().nameFor(group.name());
         Plan plan = DrillRules.plan(
                 group,

@@ -68,9 +68,8 @@ public record NewAppliance(
         lines.add("join { peers-file = " + PEERS
                 + joinPort.map(port -> ", authority-key = " + CA_KEY + ", port = " + port)
                         .orElse("") + " }");
-        lines.add("# The read-only dashboard and /metrics.");
+        lines.add("# The dashboard and /metrics on loopback. For remote access, see: sfo dashboard set -h");
         lines.add("http.listen = \"127.0.0.1:7802\"");
-        lines.add("# alerts { mail.to = [ \"ops@example.com\" ], webhooks = [ \"https://chat.example.com/hook\" ] }");
         lines.add("# To give a peer a fence device, copy its line from " + PEERS + " to here and add a fence block.");
         return lines.stream()
                 .collect(Collectors.joining("\n  ", "# Restart the agent to apply a change.\nsfo {\n  ", "\n}\n"));

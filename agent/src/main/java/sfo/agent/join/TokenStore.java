@@ -1,23 +1,19 @@
 package sfo.agent.join;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.security.SecureRandom;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import sfo.agent.tls.PinnedAuthority;
+import sfo.agent.tls.Secrets;
 import sfo.config.load.Settings;
 import sfo.ops.exec.Durable;
 import sfo.protocol.json.Json;
@@ -42,23 +38,22 @@ final class TokenStore {
     }
 
     JoinToken.Issued issue(Duration validity, Optional<String> replaces) throws IOException {
-        byte[] random = new byte[16];
-        new SecureRandom().nextBytes(random);
+
         JoinToken token = new JoinToken(
-                HexFormat.of().formatHex(random),
+                Secrets.newToken(),
                 PinnedAuthority.fingerprint(settings.tls().authority()),
                 settings.endpoint().host(),
                 settings.joining().port());
         Instant expires = clock.instant().plus(validity).truncatedTo(ChronoUnit.SECONDS);
         List<Entry> entries = valid();
-        entries.add(new Entry(hash(token.secret()), expires, replaces));
+        entries.add(new Entry(Secrets.hash(token.secret()), expires, replaces));
         write(entries);
         return new JoinToken.Issued(token.text(), expires);
     }
 
     /** Empty if the token is unknown, used, revoked or expired. */
     Optional<Entry> find(String secret) throws IOException {
-        String hash = hash(secret);
+        String hash = Secrets.hash(secret);
         return valid().stream().filter(entry -> entry.sha256().equals(hash)).findFirst();
     }
 
@@ -83,14 +78,5 @@ final class TokenStore {
 
     private void write(List<Entry> entries) throws IOException {
         Durable.write(file, Json.bytes(new Content(entries)));
-    }
-
-    private static String hash(String secret) {
-        try {
-            return HexFormat.of()
-                    .formatHex(MessageDigest.getInstance("SHA-256").digest(secret.getBytes(StandardCharsets.UTF_8)));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has SHA-256", e);
-        }
     }
 }

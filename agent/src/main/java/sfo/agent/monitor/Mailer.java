@@ -6,15 +6,35 @@ import jakarta.mail.Transport;
 import jakarta.mail.internet.MimeMessage;
 import java.io.IOException;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Properties;
 import org.eclipse.angus.mail.smtp.SMTPAddressFailedException;
 import org.eclipse.angus.mail.smtp.SMTPSendFailedException;
 import sfo.config.load.Monitoring;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.SecretFile;
+import sfo.protocol.peer.SharedSettings;
 
 /** Sends each message as plain-text mail through an SMTP server. */
-record Mailer(Monitoring.Mail settings) implements Channel {
+record Mailer(Monitoring.Mail settings, String user, String password) implements Channel {
+    /** With the login of the settings, if they have one. */
+    Mailer(Monitoring.Mail settings) {
+        this(settings, "", "");
+    }
+
+    static Mailer of(SharedSettings.Mail mail) {
+        return new Mailer(
+                new Monitoring.Mail(
+                        mail.server(),
+                        mail.port(),
+                        Monitoring.Security.valueOf(mail.security()),
+                        mail.from(),
+                        mail.to(),
+                        Optional.empty()),
+                mail.user(),
+                mail.password());
+    }
+
     @Override
     public String name() {
         return "mail " + settings.server() + ":" + settings.port();
@@ -32,6 +52,8 @@ record Mailer(Monitoring.Mail settings) implements Channel {
             if (settings.login().isPresent()) {
                 Monitoring.Login login = settings.login().get();
                 Transport.send(mail, login.user(), SecretFile.firstLine(login.passwordFile()));
+            } else if (!user.isEmpty()) {
+                Transport.send(mail, user, password);
             } else {
                 Transport.send(mail);
             }

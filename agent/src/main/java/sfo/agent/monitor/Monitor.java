@@ -1,16 +1,19 @@
 package sfo.agent.monitor;
 
 import java.io.IOException;
+import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -32,6 +35,7 @@ import sfo.config.load.Monitoring;
 import sfo.config.load.Settings;
 import sfo.ops.exec.Exec;
 import sfo.protocol.control.Views;
+import sfo.protocol.peer.SharedSettings;
 
 /**
  * Observes the appliance whenever its state changes, and sends the resulting alerts. It runs on its own threads, outside
@@ -46,8 +50,10 @@ public final class Monitor implements AlertOperations, AutoCloseable {
     private final Settings settings;
     private final AlertRules rules;
     private final AlertFile file;
-    private final List<Channel> channels = new ArrayList<>();
-    private final List<Outbox> outboxes;
+    private final Exec exec = new Exec();
+    private final Map<Channel, Outbox> outboxes = new ConcurrentHashMap<>();
+    private volatile List<Channel> channels = List.of();
+    private volatile boolean on;
     private final ScheduledExecutorService clock =
             Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "monitor"));
     private final long started = millis();
@@ -57,7 +63,7 @@ public final class Monitor implements AlertOperations, AutoCloseable {
     private volatile Optional<Observation> latest = Optional.empty();
 
     private volatile long observed;
-    private volatile Optional<Alert> fault = Optional.empty();
+    private final Map<String, Alert> faults = new ConcurrentHashMap<>();
 
     // Used only on the clock's thread.
     private final Map<String, Instant> ended = new HashMap<>();
@@ -71,24 +77,51 @@ public final class Monitor implements AlertOperations, AutoCloseable {
         this.rules = new AlertRules(
                 monitoring.volumeFullPercent(), settings.backups().every());
         this.file = new AlertFile(settings.data().resolve("alerts.json"));
-        monitoring.webhooks().forEach(url -> channels.add(new Webhook(url)));
-        monitoring.mail().ifPresent(mail -> channels.add(new Mailer(mail)));
-        if (!monitoring.command().isEmpty()) {
-            channels.add(new LocalCommand(monitoring.command(), new Exec()));
-        }
-        this.outboxes = channels.stream()
-                .map(channel -> new Outbox(channel, Duration.ofSeconds(1)))
-                .toList();
     }
 
-    /** @param source throws while the actor system is not running */
-    public void start(Supplier<MonitoringOperations> source) {
-        if (settings.monitoring().isOn()) {
-            tracker = AlertTracker.of(file.read(), started);
-            outboxes.forEach(Outbox::start);
+    /**
+     * Uses the channels of the settings file and these. A channel that stays keeps its queue. Monitoring starts as soon
+     * as anything needs it.
+     *
+     * @param source throws while the actor system is not running
+     */
+    public synchronized void use(SharedSettings shared, Supplier<MonitoringOperations> source) {
+        List<Channel> wanted = channels(settings.monitoring(), shared.alerts());
+        if (!wanted.equals(channels)) {
+            wanted.forEach(channel -> outboxes.computeIfAbsent(channel, Monitor::startOutbox));
+            channels.stream()
+                    .filter(channel -> !wanted.contains(channel))
+                    .forEach(channel ->
+                            Objects.requireNonNull(outboxes.remove(channel)).close());
+            channels = wanted;
+        }
+        if (!on
+                && (settings.monitoring().isOn()
+                        || !wanted.isEmpty()
+                        || shared.dashboard().remote())) {
+            tracker = AlertTracker.of(file.read(), millis());
+            on = true;
             var unused = clock.scheduleWithFixedDelay(
                     () -> tick(source), TICK.toMillis(), TICK.toMillis(), TimeUnit.MILLISECONDS);
         }
+    }
+
+    private List<Channel> channels(Monitoring own, SharedSettings.Alerts shared) {
+        Set<Channel> all = new LinkedHashSet<>();
+        own.webhooks().forEach(url -> all.add(new Webhook(url)));
+        own.mail().ifPresent(mail -> all.add(new Mailer(mail)));
+        if (!own.command().isEmpty()) {
+            all.add(new LocalCommand(own.command(), exec));
+        }
+        shared.webhooks().forEach(url -> all.add(new Webhook(URI.create(url))));
+        shared.mail().ifPresent(mail -> all.add(Mailer.of(mail)));
+        return List.copyOf(all);
+    }
+
+    private static Outbox startOutbox(Channel channel) {
+        Outbox outbox = new Outbox(channel, Duration.ofSeconds(1));
+        outbox.start();
+        return outbox;
     }
 
     /** Empty before the first observation, and while the state cannot be determined. */
@@ -97,15 +130,21 @@ public final class Monitor implements AlertOperations, AutoCloseable {
                 seen -> millis() - observed < REFRESH.plus(LIMIT).plus(LIMIT).toMillis());
     }
 
-    /** Raises an alert that lasts until the agent restarts. */
-    public void reportFault(String why) {
-        fault = Optional.of(new Alert(
-                Alert.Kind.MONITORING_FAILED,
-                "http",
-                Alert.Severity.WARNING,
-                "the dashboard and metrics are unavailable",
-                why + "; correct this, then restart the agent",
-                "systemctl restart sfo-agent"));
+    /** Raises an alert about an HTTP listener, which lasts until {@link #clearFault}. */
+    public void reportFault(String listener, String why, String command) {
+        faults.put(
+                listener,
+                new Alert(
+                        Alert.Kind.MONITORING_FAILED,
+                        listener,
+                        Alert.Severity.WARNING,
+                        "the dashboard and metrics are unavailable",
+                        why,
+                        command));
+    }
+
+    public void clearFault(String listener) {
+        faults.remove(listener);
     }
 
     private void tick(Supplier<MonitoringOperations> source) {
@@ -122,8 +161,8 @@ public final class Monitor implements AlertOperations, AutoCloseable {
             Thread.currentThread().interrupt();
             return;
         }
-        AlertTracker.Result result =
-                tracker.on(Stream.concat(holding.stream(), fault.stream()).toList(), millis(), Instant.now());
+        AlertTracker.Result result = tracker.on(
+                Stream.concat(holding.stream(), faults.values().stream()).toList(), millis(), Instant.now());
         tracker = result.next();
         result.notices().forEach(this::send);
         if (!result.notices().isEmpty()) {
@@ -159,13 +198,13 @@ public final class Monitor implements AlertOperations, AutoCloseable {
 
     private void send(Notice notice) {
         Message message = Message.of(settings.appliance(), notice);
-        outboxes.forEach(outbox -> outbox.add(message));
+        outboxes.values().forEach(outbox -> outbox.add(message));
         LOG.info("{}", message.title());
     }
 
     @Override
     public Optional<List<ActiveAlert>> active() {
-        return settings.monitoring().isOn() ? Optional.of(tracker.active()) : Optional.empty();
+        return on ? Optional.of(tracker.active()) : Optional.empty();
     }
 
     @Override
@@ -212,6 +251,6 @@ public final class Monitor implements AlertOperations, AutoCloseable {
     @Override
     public void close() {
         clock.shutdownNow();
-        outboxes.forEach(Outbox::close);
+        outboxes.values().forEach(Outbox::close);
     }
 }

@@ -13,6 +13,9 @@ public interface DrillOperations {
     /** Ends when the drill has been cleaned up. The body is a {@link sfo.protocol.control.Drill}, unless it was refused. */
     CompletionStage<Answer> drill(String group, Consumer<Progress> progress);
 
+    /** Refuses as {@link #drill} would, or describes the drill. Changes nothing. */
+    CompletionStage<Answer> previewDrill(String group);
+
     /** @param schedule empty to run no more drills by schedule */
     CompletionStage<Answer> scheduleDrills(String group, Optional<DrillSchedule> schedule, Requests.Operator by);
 }

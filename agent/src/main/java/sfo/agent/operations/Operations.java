@@ -45,6 +45,8 @@ public interface Operations {
 
     AlertOperations alerts();
 
+    SharedSettingsOperations sharedSettings();
+
     /** The settings in effect. They contain secrets, such as webhook URLs, so never show them whole. */
     Settings settings();
 }

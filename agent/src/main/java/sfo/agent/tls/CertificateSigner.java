@@ -11,6 +11,7 @@ import java.security.PublicKey;
 import java.security.interfaces.RSAPublicKey;
 import java.security.spec.X509EncodedKeySpec;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -46,8 +47,23 @@ public final class CertificateSigner {
     /** As {@link #sign}, and also extends the CA's certificate. Changes no file. */
     public static Renewed renew(Path authorityKey, Path authority, String appliance, String publicKey)
             throws HostException {
+        return run(authorityKey, authority, List.of(appliance), publicKey);
+    }
+
+    /**
+     * Signs a dashboard's certificate, and returns it with the CA's certificate as it is.
+     *
+     * @param names an IP address, and then at least one host name
+     */
+    public static Renewed signWeb(Path authorityKey, Path authority, List<String> names, String publicKey)
+            throws HostException {
+        return run(authorityKey, authority, names, publicKey);
+    }
+
+    private static Renewed run(Path authorityKey, Path authority, List<String> names, String publicKey)
+            throws HostException {
         parse(publicKey);
-        List<String> argv = List.of(
+        List<String> argv = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",
@@ -57,8 +73,8 @@ public final class CertificateSigner {
                 classPath(),
                 CertificateSigner.class.getName(),
                 authorityKey.toString(),
-                authority.toString(),
-                appliance);
+                authority.toString()));
+        argv.addAll(names);
         // The JVM may print warnings before the certificates.
         List<String> lines =
                 new Exec().need(Call.within(LIMIT), argv, publicKey).lines().toList();
@@ -91,10 +107,16 @@ public final class CertificateSigner {
         throw new Invalid("public key", "too short", "at least " + LEAST_BITS + " bits");
     }
 
-    /** The arguments are the CA's key, its certificate and the appliance. The public key is on standard input. */
+    /** The arguments are the CA's key, its certificate, and the appliance or the names of a dashboard. The public key is on standard input. */
     public static void main(String[] args) throws IOException, GeneralSecurityException {
         PublicKey key = parse(new String(System.in.readAllBytes(), StandardCharsets.US_ASCII));
-        Certificates signed = Keys.certify(Path.of(args[0]), Path.of(args[1]), args[2], key);
+        Path authorityKey = Path.of(args[0]);
+        Path authority = Path.of(args[1]);
+        Certificates signed = args.length == 3
+                ? Keys.certify(authorityKey, authority, args[2], key)
+                : new Certificates(
+                        Keys.certifyWeb(authorityKey, authority, List.of(args).subList(2, args.length), key),
+                        Pem.certificate(authority));
         System.out.println(Base64.getEncoder().encodeToString(signed.own().getEncoded()));
         System.out.println(Base64.getEncoder().encodeToString(signed.authority().getEncoded()));
     }

@@ -21,6 +21,7 @@ import java.util.Date;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.bouncycastle.asn1.ASN1ObjectIdentifier;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.BasicConstraints;
@@ -53,6 +54,9 @@ public final class Keys {
     private static final int BITS = 2048;
 
     private static final long YEARS = 10;
+
+    /** Apple's devices reject a server certificate that is valid for more than 825 days. */
+    private static final long WEB_DAYS = 730;
 
     private Keys() {}
 
@@ -164,6 +168,37 @@ public final class Keys {
     }
 
     /**
+     * A certificate for a dashboard. It lacks the name and the client usage by which agents know a member.
+     *
+     * @param names an IP address, and then host names
+     */
+    static X509Certificate certifyWeb(Path authorityKey, Path authorityCertificate, List<String> names, PublicKey key)
+            throws IOException, GeneralSecurityException {
+        X500Name issuer = X500Name.getInstance(
+                Pem.certificate(authorityCertificate).getSubjectX500Principal().getEncoded());
+        GeneralName[] alternatives = IntStream.range(0, names.size())
+                .mapToObj(i -> new GeneralName(i == 0 ? GeneralName.iPAddress : GeneralName.dNSName, names.get(i)))
+                .toArray(GeneralName[]::new);
+        try {
+            return sign(
+                    builder(issuer, new X500Name("CN=Dashboard of " + names.get(1)), key, WEB_DAYS)
+                            .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
+                            .addExtension(
+                                    Extension.keyUsage,
+                                    true,
+                                    new KeyUsage(KeyUsage.digitalSignature | KeyUsage.keyEncipherment))
+                            .addExtension(
+                                    Extension.extendedKeyUsage,
+                                    true,
+                                    new ExtendedKeyUsage(KeyPurposeId.id_kp_serverAuth))
+                            .addExtension(Extension.subjectAlternativeName, false, new GeneralNames(alternatives)),
+                    Pem.key(authorityKey));
+        } catch (OperatorCreationException e) {
+            throw new GeneralSecurityException("cannot sign with " + authorityKey, e);
+        }
+    }
+
+    /**
      * With the same subject and key, it verifies everything that the previous certificate did. An intermediate CA's
      * certificate is returned unchanged, because only its parent can extend it.
      */
@@ -227,13 +262,17 @@ public final class Keys {
     }
 
     private static X509v3CertificateBuilder builder(X500Name issuer, X500Name subject, PublicKey key) {
+        return builder(issuer, subject, key, YEARS * 365);
+    }
+
+    private static X509v3CertificateBuilder builder(X500Name issuer, X500Name subject, PublicKey key, long days) {
         // an hour back: the appliances' clocks may differ
         Instant from = Instant.now().truncatedTo(ChronoUnit.SECONDS).minus(1, ChronoUnit.HOURS);
         return new JcaX509v3CertificateBuilder(
                 issuer,
                 new BigInteger(120, new SecureRandom()).setBit(119),
                 Date.from(from),
-                Date.from(from.plus(YEARS * 365, ChronoUnit.DAYS)),
+                Date.from(from.plus(days, ChronoUnit.DAYS)),
                 subject,
                 key);
     }

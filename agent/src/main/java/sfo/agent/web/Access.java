@@ -1,17 +1,15 @@
 package sfo.agent.web;
 
+import com.sun.net.httpserver.Headers;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
 import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
-/** Decides whether a request may be answered. */
-record Access(List<String> names, Optional<String> token) {
+/** Checks the headers of a request. */
+record Access(List<String> names) {
     private static final Pattern HOST = Pattern.compile("(\\[[0-9a-f:.]+]|[a-z0-9_.-]+)(:\\d{1,5})?");
     private static final Pattern ADDRESS = Pattern.compile("\\[.*|\\d{1,3}(\\.\\d{1,3}){3}");
 
@@ -24,15 +22,16 @@ record Access(List<String> names, Optional<String> token) {
                         || names.contains(host.group(1)));
     }
 
-    /** Accepts the token as a bearer token, or as the password of any user. */
-    boolean isAuthorized(@Nullable String header) {
-        return token.map(expected -> MessageDigest.isEqual(
-                        presented(String.valueOf(header)).getBytes(StandardCharsets.UTF_8),
-                        expected.getBytes(StandardCharsets.UTF_8)))
-                .orElse(true);
+    /** Whether a browser says that the request comes from this server's own page. Other clients say nothing. */
+    static boolean isSameOrigin(Headers request) {
+        String origin = request.getFirst("Origin");
+        String site = request.getFirst("Sec-Fetch-Site");
+        return (site == null || site.equals("same-origin"))
+                && (origin == null || origin.replaceFirst("^https?://", "").equalsIgnoreCase(request.getFirst("Host")));
     }
 
-    private static String presented(String header) {
+    /** The bearer token, or the password of any user; empty if there is neither. */
+    static String presented(String header) {
         String[] parts = header.strip().split(" +", 2);
         if (parts.length == 2 && parts[0].equalsIgnoreCase("Bearer")) {
             return parts[1];

@@ -21,6 +21,10 @@ final class Response {
         return new Response(status, "text/plain; charset=utf-8", (text + "\n").getBytes(StandardCharsets.UTF_8));
     }
 
+    static Response tooManyLogins() {
+        return text(429, "Too many wrong tokens. Wait a minute, then try again.");
+    }
+
     static Response json(Object value) {
         return new Response(200, JSON, Json.bytes(value));
     }

@@ -27,7 +27,8 @@ import sfo.protocol.peer.RemoteCommand;
 public record Routes(
         Supplier<Operations> operations,
         Supplier<Optional<Observation>> observation,
-        Function<List<String>, RemoteCommand.Output> commands) {
+        Function<List<String>, RemoteCommand.Output> commands,
+        Actions actions) {
     private static final String API = "/api/v1/";
     private static final Pattern FILE = Pattern.compile("/[a-z0-9-]+\\.(html|css|js|svg)");
     private static final Map<String, String> TYPES = Map.of(
@@ -65,6 +66,7 @@ public record Routes(
             case "/healthz" -> observed(seen -> Response.text(200, "ok"));
             case "/metrics" ->
                 observed(seen -> new Response(200, "text/plain; version=0.0.4; charset=utf-8", Metrics.render(seen)));
+            case API + "actions" -> actions.state();
             case API + "overview" ->
                 observed(seen -> Response.json(
                         new Overview(seen, operations.get().alerts().active().orElse(List.of()))));

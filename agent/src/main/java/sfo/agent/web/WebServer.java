@@ -7,15 +7,13 @@ import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.function.Supplier;
 import sfo.agent.startup.HttpLimits;
+import sfo.agent.tls.Secrets;
 import sfo.agent.tls.WebTls;
 import sfo.config.load.Monitoring;
 import sfo.ops.api.HostException;
@@ -23,7 +21,7 @@ import sfo.ops.exec.SecretFile;
 
 /** Serves {@link Routes} over HTTP, with its own threads, so that no client can slow down the rest of the agent. */
 public final class WebServer implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(WebServer.class);
+
     private static final int THREADS = 6;
     private static final int WAITING = 32;
     private static final int SHORTEST_TOKEN = 16;
@@ -38,8 +36,16 @@ public final class WebServer implements AutoCloseable {
 
     /** @throws IOException if the address, the certificate or the token cannot be used */
     public static WebServer start(Monitoring.Http settings, Routes routes) throws IOException {
+        Optional<String> hash = token(settings.tokenFile()).map(Secrets::hash);
+        return start(settings, () -> hash, routes);
+    }
+
+    /** @param readToken the current hash of the token for reading, instead of the token file */
+    public static WebServer start(Monitoring.Http settings, Supplier<Optional<String>> readToken, Routes routes)
+            throws IOException {
         HttpLimits.apply();
-        Access access = new Access(settings.names(), token(settings.tokenFile()));
+        Dispatcher dispatcher =
+                new Dispatcher(new Access(settings.names()), readToken, new Logins(System::nanoTime), routes);
         HttpServer server;
         if (settings.tls().isPresent()) {
             HttpsConfigurator tls =
@@ -60,7 +66,7 @@ public final class WebServer implements AutoCloseable {
         server.setExecutor(workers);
         server.createContext("/", exchange -> {
             try (exchange) {
-                send(exchange, answer(exchange, access, routes));
+                send(exchange, dispatcher.answer(exchange));
             }
         });
         server.start();
@@ -83,32 +89,6 @@ public final class WebServer implements AutoCloseable {
         }
     }
 
-    private static Response answer(HttpExchange exchange, Access access, Routes routes) {
-        Headers request = exchange.getRequestHeaders();
-        if (!access.allowsHost(request.getOrDefault("Host", List.of()))) {
-            return Response.text(
-                    421, "Unknown host name. Use an IP address, or add the name to http.names in the settings.");
-        }
-        if (!access.isAuthorized(request.getFirst("Authorization"))) {
-            exchange.getResponseHeaders().set("WWW-Authenticate", "Basic realm=\"simple-failover\", charset=\"UTF-8\"");
-            return Response.text(401, "Send the token as a bearer token, or as the password with any user name.");
-        }
-        if (!List.of("GET", "HEAD").contains(exchange.getRequestMethod())) {
-            exchange.getResponseHeaders().set("Allow", "GET, HEAD");
-            return Response.text(405, "This interface is read-only. Make changes on the command line.");
-        }
-        String path = Objects.requireNonNullElse(exchange.getRequestURI().getRawPath(), "");
-        if (path.startsWith("/api/") && "cross-site".equals(request.getFirst("Sec-Fetch-Site"))) {
-            return Response.text(403, "Other sites may not use the API.");
-        }
-        try {
-            return routes.get(path);
-        } catch (IOException | RuntimeException e) {
-            LOG.warn("Cannot answer {}", path, e);
-            return Response.text(503, "The agent cannot answer now. See its log.");
-        }
-    }
-
     private static void send(HttpExchange exchange, Response response) throws IOException {
         Headers headers = exchange.getResponseHeaders();
         headers.set("Content-Type", response.type);
@@ -116,6 +96,7 @@ public final class WebServer implements AutoCloseable {
         headers.set(
                 "Content-Security-Policy",
                 "default-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'");
+        headers.set("X-Frame-Options", "DENY");
         headers.set("X-Content-Type-Options", "nosniff");
         headers.set("Referrer-Policy", "no-referrer");
         boolean head = exchange.getRequestMethod().equals("HEAD");

@@ -761,6 +761,8 @@ class CommandRunnerTest {
             Map.entry("group remove", "g1 b"),
             Map.entry("group replace", "g1 a b --backing tank=/dev/vg0/tank"),
             Map.entry("group destroy", "g1"),
+            Map.entry("alert set", "--mail-to ops@example.com"),
+            Map.entry("dashboard set", "--remote on"),
             Map.entry("check", "g1"),
             Map.entry("plan", "g1"),
             Map.entry("failover", "g1 --override off"),
@@ -866,6 +868,7 @@ class CommandRunnerTest {
             "backup",
             "checkpoint",
             "alert",
+            "dashboard",
             "plugin",
             "switch",
             "cert",
@@ -876,9 +879,8 @@ class CommandRunnerTest {
     }
 
     static Stream<String> everyVerbThatEnds() {
-        // watch has no end; apply, support-bundle and user passwd need files and have their own tests; the others need
-        // no
-        // agent
+        // watch has no end; apply, target import, support-bundle and user passwd need files and have their own
+        // tests; the others need no agent
         Set<String> apart = Set.of(
                 "watch",
                 "agent",
@@ -889,6 +891,7 @@ class CommandRunnerTest {
                 "help",
                 "version",
                 "apply",
+                "target import",
                 "support-bundle",
                 "user passwd");
         return everyVerb().filter(verb -> !LEAD_TO_OTHERS.contains(verb) && !apart.contains(verb));

@@ -31,6 +31,7 @@ import sfo.agent.operations.PackageOperations;
 import sfo.agent.operations.PeerOperations;
 import sfo.agent.operations.ServiceOperations;
 import sfo.agent.operations.ShareOperations;
+import sfo.agent.operations.SharedSettingsOperations;
 import sfo.agent.operations.TargetOperations;
 import sfo.agent.operations.TokenOperations;
 import sfo.agent.operations.UnitOperations;
@@ -121,6 +122,7 @@ public final class FakeOperations
             new Views.FoundView("drbd:web-1", 10L << 30, "", "Secondary, UpToDate", ""),
             new Views.FoundView("drbd:web-2", 20L << 30, "", "Secondary, UpToDate", ""));
     volatile List<String> appliances = List.of("b", "a");
+    final FakeSharedSettings shared = new FakeSharedSettings();
     volatile String stateOfA = "unreachable";
     volatile List<String> onlyVote = List.of();
     public volatile CompletionStage<Answer> outcome = completedFuture(Answer.done("Done."));
@@ -682,6 +684,16 @@ public final class FakeOperations
     public CompletionStage<Answer> moveReplicas(
             String g, String to, boolean acceptLoss, Requests.Operator by, Consumer<Progress> listener) {
         return act("replicas " + g + " " + to + " " + acceptLoss, by, listener);
+    }
+
+    @Override
+    public SharedSettingsOperations sharedSettings() {
+        return shared;
+    }
+
+    @Override
+    public CompletionStage<Answer> previewDrill(String group) {
+        return completedFuture(Answer.done("A drill would run."));
     }
 
     @Override

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import sfo.agent.cli.FakeOperations;
 import sfo.agent.cli.ReadOnlyCommands;
+import sfo.agent.monitor.ActionLog;
 import sfo.agent.tls.TestKeys;
 import sfo.agent.tls.Tls;
 import sfo.config.load.Monitoring;
@@ -38,7 +39,8 @@ class WebServerTest {
     private final Routes routes = new Routes(
             () -> agent,
             Optional::empty,
-            arguments -> ReadOnlyCommands.run(new RemoteCommand(arguments, 80), () -> agent, "http"));
+            arguments -> ReadOnlyCommands.run(new RemoteCommand(arguments, 80), () -> agent, "http"),
+            new Actions(() -> agent, new ActionLog(Path.of("target/no-actions"))));
     private final InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), Ports.reserve());
     private SocketFactory sockets = SocketFactory.getDefault();
 

@@ -15,11 +15,10 @@ import sfo.protocol.control.ExitCode;
 
 @Command(
         name = "alert",
-        description = "List this appliance's alerts, and test their delivery.",
-        subcommands = {AlertCommands.ListAlerts.class, AlertCommands.TestAlerts.class})
+        description = "Set the alert channels, test them, and list this appliance's alerts.",
+        subcommands = {AlertSet.class, AlertCommands.ListAlerts.class, AlertCommands.TestAlerts.class})
 final class AlertCommands extends CommandGroup {
-    private static final String SET_UP =
-            "Set alerts.webhooks, alerts.mail or alerts.command in the settings file, and restart the agent.";
+    private static final String SET_UP = "To add a channel, see: sfo alert set -h";
 
     @Command(
             name = "list",

@@ -14,6 +14,7 @@ public final class ApplianceSubcommands {
             SetupCommands.Join.class,
             TokenCommands.class,
             AlertCommands.class,
+            DashboardCommands.class,
             CertCommands.class);
 
     private ApplianceSubcommands() {}

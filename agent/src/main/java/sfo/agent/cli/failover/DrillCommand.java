@@ -2,6 +2,7 @@ package sfo.agent.cli.failover;
 
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.Subcommand;
 import sfo.agent.cli.render.Table;
@@ -20,9 +21,15 @@ final class DrillCommand extends Subcommand {
     @Nullable
     String name;
 
+    @Option(names = "--dry-run", description = "Check whether a drill can run, and show what it would leave untested.")
+    boolean dryRun;
+
     @Override
     protected Answer run() {
         String group = group(name);
+        if (dryRun) {
+            return session().await(operations().drills().previewDrill(group));
+        }
         return follow("drill", group, news -> operations().drills().drill(group, news));
     }
 

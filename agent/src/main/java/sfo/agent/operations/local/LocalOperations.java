@@ -4,6 +4,7 @@ import java.util.Optional;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.join.JoinService;
 import sfo.agent.join.Renewals;
+import sfo.agent.monitor.ActionLog;
 import sfo.agent.operations.AlertOperations;
 import sfo.agent.operations.ApplianceOperations;
 import sfo.agent.operations.BackupOperations;
@@ -19,6 +20,7 @@ import sfo.agent.operations.PackageOperations;
 import sfo.agent.operations.PeerOperations;
 import sfo.agent.operations.ServiceOperations;
 import sfo.agent.operations.ShareOperations;
+import sfo.agent.operations.SharedSettingsOperations;
 import sfo.agent.operations.TargetOperations;
 import sfo.agent.operations.TokenOperations;
 import sfo.agent.operations.UnitOperations;
@@ -70,10 +72,16 @@ public record LocalOperations(
         BackupOperations backups,
         MonitoringOperations monitoring,
         AlertOperations alerts,
+        SharedSettingsOperations sharedSettings,
         Settings settings)
         implements Operations {
     public static Operations of(
-            AgentContext agent, GroupsPart part, Optional<JoinService> join, AlertOperations alerts) {
+            AgentContext agent,
+            GroupsPart part,
+            Optional<JoinService> join,
+            AlertOperations alerts,
+            SharedSettingsOperations sharedSettings,
+            ActionLog actions) {
         GroupAccess access = new GroupAccess(agent, part);
         HealthChecks health = new HealthChecks(part, access);
         Discovery discovery = new Discovery(part.runner(), access);
@@ -85,7 +93,7 @@ public record LocalOperations(
         return new LocalOperations(
                 appliance,
                 new LocalGroups(part, access, new MemberChanges(access, volumes)),
-                new LocalFailovers(agent, part, access, health, discovery),
+                new LocalFailovers(agent, part, access, health, discovery, actions),
                 new LocalMoves(agent, access),
                 volumes,
                 new LocalGrowth(part, access, volumes.replicas),
@@ -106,6 +114,7 @@ public record LocalOperations(
                 backups,
                 new LocalMonitoring(agent, part, access, health, appliance, services, backups),
                 alerts,
+                sharedSettings,
                 agent.settings());
     }
 }

@@ -26,6 +26,12 @@ public record LocalDrills(GroupsPart part, GroupAccess access) implements DrillO
     }
 
     @Override
+    public CompletionStage<Answer> previewDrill(String group) {
+        return access.ifKnown(
+                group, known -> completedFuture(new DrillRunner(part.runner(), access.self()).preview(known)));
+    }
+
+    @Override
     public CompletionStage<Answer> scheduleDrills(String group, Optional<DrillSchedule> schedule, Operator by) {
         UnaryOperator<GroupDefinition> change = d -> d.withDrills(schedule);
         String done = schedule.flatMap(it -> Timetable.next(it.schedule(), it.zone(), it.since()))

@@ -14,6 +14,7 @@ import sfo.agent.group.GroupMember;
 import sfo.agent.group.Groups;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.journal.Journal;
+import sfo.agent.monitor.ActionLog;
 import sfo.agent.operations.FailoverOperations;
 import sfo.agent.operations.local.access.Discovery;
 import sfo.agent.operations.local.access.GroupAccess;
@@ -39,9 +40,16 @@ public final class LocalFailovers implements FailoverOperations {
     private final GroupAccess access;
     private final HealthChecks health;
     private final Discovery discovery;
+    private final ActionLog actions;
 
     public LocalFailovers(
-            AgentContext agent, GroupsPart part, GroupAccess access, HealthChecks health, Discovery discovery) {
+            AgentContext agent,
+            GroupsPart part,
+            GroupAccess access,
+            HealthChecks health,
+            Discovery discovery,
+            ActionLog actions) {
+        this.actions = actions;
         this.agent = agent;
         this.part = part;
         this.access = access;
@@ -127,6 +135,7 @@ public final class LocalFailovers implements FailoverOperations {
     private CompletionStage<Answer> historyOf(Optional<String> group) {
         return access.snapshots().thenCompose(all -> {
             List<CompletableFuture<Views.SagaView>> sagas = new ArrayList<>();
+            actions.history(group).forEach(action -> sagas.add(CompletableFuture.completedFuture(action)));
             for (GroupViews.Known s : all) {
                 String name = s.state().definition().map(GroupDefinition::name).orElse("");
                 if (group.isEmpty() || group.get().equals(name)) {

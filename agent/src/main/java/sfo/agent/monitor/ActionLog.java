@@ -1,0 +1,141 @@
+package sfo.agent.monitor;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.ops.exec.Durable;
+import sfo.protocol.control.Views;
+import sfo.protocol.json.Json;
+import sfo.protocol.model.Claim;
+
+/** The actions that were started from this appliance's dashboard. Drills and plugin changes have no other history. */
+public final class ActionLog {
+    private static final Logger LOG = LoggerFactory.getLogger(ActionLog.class);
+    private static final int KEPT = 200;
+
+    /**
+     * @param group empty if the action has none
+     * @param command the equivalent command line
+     * @param state {@code RUNNING}, {@code DONE}, {@code FAILED}, or {@code INTERRUPTED} by the end of the agent
+     * @param text the command's result
+     */
+    public record Entry(
+            String id,
+            String action,
+            String group,
+            String command,
+            String operator,
+            String reason,
+            Instant started,
+            Optional<Instant> ended,
+            String state,
+            String text) {
+        Entry in(String newState, Optional<Instant> end, String result) {
+            return new Entry(id, action, group, command, operator, reason, started, end, newState, result);
+        }
+
+        Views.SagaView view() {
+            return new Views.SagaView(
+                    id,
+                    group,
+                    "dashboard-" + action,
+                    Claim.NONE,
+                    state,
+                    operator,
+                    reason + " (" + command + ")",
+                    started,
+                    ended,
+                    List.of(),
+                    Optional.empty(),
+                    List.of());
+        }
+    }
+
+    record Stored(int version, List<Entry> entries) {}
+
+    private static final String RUNNING = "RUNNING";
+
+    private final Path file;
+
+    /** Newest first. */
+    private volatile List<Entry> entries;
+
+    public ActionLog(Path data) {
+        file = data.resolve("dashboard-actions.json");
+        entries = read(file);
+    }
+
+    private static List<Entry> read(Path file) {
+        try {
+            return !Files.exists(file)
+                    ? List.of()
+                    : Json.read(Files.readString(file), Stored.class).entries().stream()
+                            .map(entry -> entry.state().equals(RUNNING)
+                                    ? entry.in("INTERRUPTED", Optional.of(entry.started()), "The agent stopped.")
+                                    : entry)
+                            .toList();
+        } catch (IOException | RuntimeException e) {
+            LOG.warn("Ignoring {}: {}", file, e.toString());
+            return List.of();
+        }
+    }
+
+    /** Empty while another action runs. */
+    public synchronized Optional<Entry> begin(
+            String action, String group, String command, String operator, String reason) {
+        if (entries.stream().anyMatch(entry -> entry.state().equals(RUNNING))) {
+            return Optional.empty();
+        }
+        Entry entry = new Entry(
+                UUID.randomUUID().toString(),
+                action,
+                group,
+                command,
+                operator,
+                reason,
+                Instant.now(),
+                Optional.empty(),
+                RUNNING,
+                "");
+        LOG.info("{} runs \"{}\": {}", operator, command, reason);
+        store(Stream.concat(Stream.of(entry), entries.stream()).limit(KEPT).toList());
+        return Optional.of(entry);
+    }
+
+    public synchronized void end(Entry begun, boolean done, String text) {
+        store(entries.stream()
+                .map(entry -> entry.equals(begun)
+                        ? entry.in(done ? "DONE" : "FAILED", Optional.of(Instant.now()), text)
+                        : entry)
+                .toList());
+    }
+
+    /** A full disk must not prevent the move that it calls for. */
+    private void store(List<Entry> all) {
+        entries = all;
+        try {
+            Durable.write(file, Json.bytes(new Stored(1, all)));
+        } catch (IOException e) {
+            LOG.warn("Cannot write {}: {}", file, e.toString());
+        }
+    }
+
+    public Optional<Entry> latest() {
+        return entries.stream().findFirst();
+    }
+
+    /** As entries of {@code sfo history}. */
+    public List<Views.SagaView> history(Optional<String> group) {
+        return entries.stream()
+                .filter(entry -> group.map(entry.group()::equals).orElse(true))
+                .map(Entry::view)
+                .toList();
+    }
+}

@@ -1,0 +1,182 @@
+package sfo.agent.monitor;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.agent.membership.HelloClient;
+import sfo.agent.membership.PeerEndpoint;
+import sfo.agent.operations.SharedSettingsOperations;
+import sfo.config.load.Settings;
+import sfo.ops.exec.SecretFile;
+import sfo.protocol.json.Json;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.peer.SharedSettings;
+
+/** Stores the {@link SharedSettings}, puts them into effect, and keeps them the same on all appliances. */
+public final class SettingsSync implements SharedSettingsOperations, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(SettingsSync.class);
+
+    /** An appliance that was down, or has just joined, asks when it starts. The interval covers a partition. */
+    private static final Duration INTERVAL = Duration.ofSeconds(60);
+
+    private static final Duration FIRST = Duration.ofSeconds(3);
+
+    /** Makes the agent follow the settings. It is called again at every exchange, and so retries what has failed. */
+    public interface Effect {
+        /** Returns the URL of the remote dashboard, or an empty string. May block for some seconds. */
+        String apply(SharedSettings settings) throws IOException;
+    }
+
+    private final Path file;
+    private final CompletableFuture<Wiring> wiring = new CompletableFuture<>();
+    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
+        Thread daemon = new Thread(task, "shared-settings");
+        daemon.setDaemon(true);
+        return daemon;
+    });
+    private SharedSettings current;
+
+    private record Wiring(Settings settings, HelloClient client, Effect effect) {}
+
+    public SettingsSync(Path data) {
+        file = data.resolve("shared-settings.json");
+        current = read(file);
+    }
+
+    private static SharedSettings read(Path file) {
+        try {
+            return Files.exists(file) ? Json.read(Files.readString(file), SharedSettings.class) : SharedSettings.NONE;
+        } catch (IOException | UncheckedIOException e) {
+            // The message of a parser can quote a secret.
+            LOG.error(
+                    "Cannot read {} ({}); using the peers' settings",
+                    file,
+                    e.getClass().getSimpleName());
+            return SharedSettings.NONE;
+        }
+    }
+
+    public void start(Settings settings, HelloClient client, Effect effect) {
+        wiring.complete(new Wiring(settings, client, effect));
+        thread.execute(() -> adopt(SharedSettings.NONE));
+        var unused = thread.scheduleWithFixedDelay(
+                this::exchangeOrLog, FIRST.toMillis(), INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /** A witness is told the alert channels, and can change nothing. */
+    public PeerEndpoint<SharedSettings> endpoint() {
+        return new PeerEndpoint<>(
+                SharedSettings.PATH,
+                SharedSettings.class,
+                (caller, theirs) -> settings().peers().stream()
+                        .filter(peer -> peer.appliance().equals(caller))
+                        .findFirst()
+                        .map(peer -> peer.witness()
+                                ? new SharedSettings.Reply(current().forWitness(), "", "")
+                                : adopt(theirs))
+                        .orElseGet(() -> new SharedSettings.Reply(
+                                SharedSettings.NONE, "", "it does not know " + caller + " as a peer")));
+    }
+
+    @Override
+    public CompletionStage<Result> change(
+            UnaryOperator<SharedSettings.Alerts> alerts, UnaryOperator<SharedSettings.Dashboard> dashboard) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    if (settings().witness()) {
+                        throw new Invalid(
+                                "appliance",
+                                settings().appliance(),
+                                "one that is not a witness; run the command there");
+                    }
+                    exchange();
+                    SharedSettings before = current();
+                    SharedSettings after = before.with(
+                            alerts.apply(before.alerts()),
+                            dashboard.apply(before.dashboard()),
+                            Instant.now(),
+                            settings().appliance());
+                    SharedSettings.Reply own = adopt(after);
+                    if (!own.settings().merge(after).equals(own.settings())) {
+                        return new Result(
+                                false, before, List.of(new Outcome(settings().appliance(), "", own.problem())));
+                    }
+                    return new Result(!after.equals(before), after, exchange());
+                },
+                thread);
+    }
+
+    private void exchangeOrLog() {
+        try {
+            exchange();
+        } catch (RuntimeException e) {
+            LOG.error("Cannot exchange the shared settings", e);
+        }
+    }
+
+    /** One peer at a time, because each may then ask for a certificate, which takes a process on the issuer. */
+    private List<Outcome> exchange() {
+        List<Outcome> outcomes = new ArrayList<>();
+        for (Settings.Peer peer : settings().peers()) {
+            SharedSettings.Reply reply = wiring.join()
+                    .client()
+                    .post(
+                            peer,
+                            SharedSettings.PATH,
+                            peer.witness() ? current().forWitness() : current(),
+                            SharedSettings.Reply.class)
+                    .exceptionally(
+                            error -> new SharedSettings.Reply(SharedSettings.NONE, "", HelloClient.describe(error)))
+                    .join();
+            if (!peer.witness() && !current().merge(reply.settings()).equals(current())) {
+                adopt(reply.settings());
+            }
+            outcomes.add(new Outcome(peer.appliance(), reply.url(), reply.problem()));
+        }
+        SharedSettings.Reply own = adopt(SharedSettings.NONE);
+        outcomes.add(0, new Outcome(settings().appliance(), own.url(), own.problem()));
+        return outcomes;
+    }
+
+    /** Nothing takes effect that is not stored. */
+    private synchronized SharedSettings.Reply adopt(SharedSettings other) {
+        SharedSettings merged = current.merge(other);
+        try {
+            if (!merged.equals(current)) {
+                SecretFile.write(file, Json.text(merged));
+                current = merged;
+                LOG.info("Stored {}", merged);
+            }
+            return new SharedSettings.Reply(current, wiring.join().effect().apply(current), "");
+        } catch (IOException e) {
+            return new SharedSettings.Reply(current, "", Objects.requireNonNullElse(e.getMessage(), e.toString()));
+        }
+    }
+
+    private synchronized SharedSettings current() {
+        return current;
+    }
+
+    private Settings settings() {
+        return wiring.join().settings();
+    }
+
+    @Override
+    public void close() {
+        thread.shutdownNow();
+    }
+}

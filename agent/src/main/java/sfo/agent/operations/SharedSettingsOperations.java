@@ -1,0 +1,22 @@
+package sfo.agent.operations;
+
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
+import sfo.protocol.peer.SharedSettings;
+
+/** Changes the alert channels and the dashboard of all appliances. */
+public interface SharedSettingsOperations {
+    /**
+     * @param url of the appliance's remote dashboard; empty if it has none
+     * @param problem why the settings are not in effect there; empty if they are
+     */
+    record Outcome(String appliance, String url, String problem) {}
+
+    /** @param appliances this one first */
+    record Result(boolean changed, SharedSettings settings, List<Outcome> appliances) {}
+
+    /** Each function is given the latest value that a reachable peer has. Fails with invalid input on a witness. */
+    CompletionStage<Result> change(
+            UnaryOperator<SharedSettings.Alerts> alerts, UnaryOperator<SharedSettings.Dashboard> dashboard);
+}

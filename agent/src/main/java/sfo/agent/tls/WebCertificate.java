@@ -1,0 +1,94 @@
+package sfo.agent.tls;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.PublicKey;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.stream.Stream;
+import sfo.config.load.Monitoring;
+import sfo.ops.exec.Durable;
+import sfo.ops.exec.SecretFile;
+import sfo.protocol.model.Names;
+
+/** The key and the certificate of the remote dashboard. The cluster's CA signs the certificate. */
+public final class WebCertificate {
+    private static final Duration RENEWAL = Duration.ofDays(60);
+    private static final int BITS = 2048;
+
+    /** Has the CA sign a key. */
+    public interface Issuer {
+        Certificates sign(PublicKey key) throws CertificateRefused;
+    }
+
+    private final Monitoring.Identity files;
+
+    public WebCertificate(Path directory) {
+        files = new Monitoring.Identity(directory.resolve("dashboard.crt"), directory.resolve("dashboard.key"));
+    }
+
+    /** In lower case. */
+    public static List<String> hostNames(String appliance, String domain) {
+        return Stream.of(
+                        appliance, domain.isEmpty() ? appliance : appliance + "." + Names.appliance("--domain", domain))
+                .map(name -> name.toLowerCase(Locale.ROOT))
+                .distinct()
+                .toList();
+    }
+
+    public Monitoring.Identity files() {
+        return files;
+    }
+
+    /** Whether the certificate is for this address and exactly these host names, and does not expire soon. */
+    public boolean isCurrent(InetAddress address, List<String> names, Instant now) throws IOException {
+        if (!Files.exists(files.certificate()) || !Files.exists(files.key())) {
+            return false;
+        }
+        try {
+            X509Certificate certificate = Pem.certificate(files.certificate());
+            List<Object> expected = new ArrayList<>(List.of(address.getHostAddress()));
+            expected.addAll(names);
+            return now.plus(RENEWAL).isBefore(certificate.getNotAfter().toInstant())
+                    && Objects.requireNonNullElse(certificate.getSubjectAlternativeNames(), List.<List<?>>of()).stream()
+                            .<Object>map(name -> name.get(1))
+                            .toList()
+                            .equals(expected);
+        } catch (CertificateParsingException e) {
+            throw new IOException("cannot read " + files.certificate(), e);
+        }
+    }
+
+    /** Replaces both files, unless the issuer refuses. */
+    public void renew(Issuer issuer) throws IOException, CertificateRefused {
+        try {
+            KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+            generator.initialize(BITS);
+            KeyPair pair = generator.generateKeyPair();
+            byte[] certificate = issuer.sign(pair.getPublic()).own().getEncoded();
+            // After a crash in between, a missing certificate is obtained again; a mismatched one would not be.
+            Durable.delete(files.certificate());
+            SecretFile.write(files.key(), pem("PRIVATE KEY", pair.getPrivate().getEncoded()));
+            SecretFile.write(files.certificate(), pem("CERTIFICATE", certificate));
+        } catch (GeneralSecurityException e) {
+            throw new IOException("cannot create " + files.key(), e);
+        }
+    }
+
+    private static String pem(String type, byte[] der) {
+        return "-----BEGIN " + type + "-----\n"
+                + Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der) + "\n-----END " + type + "-----\n";
+    }
+}

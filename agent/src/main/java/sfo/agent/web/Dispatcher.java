@@ -1,0 +1,82 @@
+package sfo.agent.web;
+
+import com.sun.net.httpserver.Headers;
+import com.sun.net.httpserver.HttpExchange;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Admits or refuses a request, and passes it to its route. */
+record Dispatcher(Access access, Supplier<Optional<String>> readToken, Logins logins, Routes routes) {
+    private static final Logger LOG = LoggerFactory.getLogger(Dispatcher.class);
+    private static final String PLAN = "/api/v1/actions/plan";
+    private static final String RUN = "/api/v1/actions/run";
+    private static final int MAX_BODY = 8 << 10;
+
+    Response answer(HttpExchange exchange) {
+        Headers request = exchange.getRequestHeaders();
+        if (!access.allowsHost(request.getOrDefault("Host", List.of()))) {
+            return Response.text(
+                    421,
+                    "Unknown host name. Use an IP address, or add the name to http.names. For remote access, see: sfo dashboard set -h");
+        }
+        Logins.Verdict verdict = readToken
+                .get()
+                .map(hash -> logins.check(
+                        exchange.getRemoteAddress().getAddress(),
+                        Access.presented(header(exchange, "Authorization")),
+                        List.of(hash, routes.actions().operatorToken())))
+                .orElse(Logins.Verdict.ACCEPTED);
+        if (verdict == Logins.Verdict.LIMITED) {
+            return Response.tooManyLogins();
+        }
+        if (verdict == Logins.Verdict.REJECTED) {
+            exchange.getResponseHeaders().set("WWW-Authenticate", "Basic realm=\"simple-failover\", charset=\"UTF-8\"");
+            return Response.text(401, "Send the token as a bearer token, or as the password with any user name.");
+        }
+        String path = Objects.requireNonNullElse(exchange.getRequestURI().getRawPath(), "");
+        try {
+            return path.equals(PLAN) || path.equals(RUN) ? act(exchange, path.equals(RUN)) : read(exchange, path);
+        } catch (IOException | RuntimeException e) {
+            LOG.warn("Cannot answer {}", path, e);
+            return Response.text(503, "The agent cannot answer now. See its log.");
+        }
+    }
+
+    private Response read(HttpExchange exchange, String path) throws IOException {
+        if (!List.of("GET", "HEAD").contains(exchange.getRequestMethod())) {
+            exchange.getResponseHeaders().set("Allow", "GET, HEAD");
+            return Response.text(405, "This path is read-only.");
+        }
+        if (path.startsWith("/api/") && header(exchange, "Sec-Fetch-Site").equals("cross-site")) {
+            return Response.text(403, "Other sites may not use the API.");
+        }
+        return routes.get(path);
+    }
+
+    /** The operator token has a header of its own, which a browser never adds by itself and no other site can set. */
+    private Response act(HttpExchange exchange, boolean run) throws IOException {
+        if (!exchange.getRequestMethod().equals("POST")) {
+            exchange.getResponseHeaders().set("Allow", "POST");
+            return Response.text(405, "This path needs a POST request.");
+        }
+        if (!Access.isSameOrigin(exchange.getRequestHeaders())) {
+            return Response.text(403, "Other sites may not use the API.");
+        }
+        return routes.actions()
+                .post(
+                        run,
+                        exchange.getRemoteAddress().getAddress(),
+                        header(exchange, "X-Operator-Token").strip(),
+                        new String(exchange.getRequestBody().readNBytes(MAX_BODY), StandardCharsets.UTF_8));
+    }
+
+    private static String header(HttpExchange exchange, String name) {
+        return Objects.requireNonNullElse(exchange.getRequestHeaders().getFirst(name), "");
+    }
+}

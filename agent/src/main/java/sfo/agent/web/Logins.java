@@ -1,0 +1,56 @@
+package sfo.agent.web;
+
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import sfo.agent.tls.Secrets;
+
+/** Checks one kind of token, and limits how fast a client can try wrong ones. */
+final class Logins {
+    static final int ATTEMPTS = 5;
+    private static final Duration WINDOW = Duration.ofMinutes(1);
+    private static final int CLIENTS = 1000;
+
+    enum Verdict {
+        ACCEPTED,
+        REJECTED,
+        /** The token was not looked at. */
+        LIMITED
+    }
+
+    /** A page that polls with one outdated token is not guessing, so only distinct tokens count. */
+    private record Failures(long since, Set<String> hashes) {}
+
+    private final LongSupplier nanos;
+    private final Map<InetAddress, Failures> failures = new LinkedHashMap<>();
+
+    Logins(LongSupplier nanos) {
+        this.nanos = nanos;
+    }
+
+    /** @param accepted hashes of tokens; an empty one matches nothing */
+    synchronized Verdict check(InetAddress client, String token, List<String> accepted) {
+        long now = nanos.getAsLong();
+        failures.values().removeIf(past -> now - past.since() > WINDOW.toNanos());
+        Failures past = failures.getOrDefault(client, new Failures(now, new HashSet<>()));
+        if (past.hashes().size() >= ATTEMPTS) {
+            return Verdict.LIMITED;
+        }
+        // Comparing hashes reveals nothing about a token through its timing.
+        String hash = Secrets.hash(token);
+        if (token.isEmpty() || accepted.contains(hash)) {
+            return token.isEmpty() ? Verdict.REJECTED : Verdict.ACCEPTED;
+        }
+        past.hashes().add(hash);
+        failures.put(client, past);
+        if (failures.size() > CLIENTS) {
+            failures.remove(failures.keySet().iterator().next());
+        }
+        return Verdict.REJECTED;
+    }
+}

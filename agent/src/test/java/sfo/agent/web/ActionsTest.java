@@ -1,0 +1,199 @@
+package sfo.agent.web;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import sfo.agent.cli.FakeOperations;
+import sfo.agent.monitor.ActionLog;
+import sfo.agent.tls.Secrets;
+import sfo.config.load.Monitoring;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.Views;
+import sfo.protocol.json.Json;
+import sfo.protocol.peer.RemoteCommand;
+import sfo.testing.Ports;
+
+@Timeout(60)
+class ActionsTest {
+    private static final String READ = "read-token";
+    private static final String OPERATOR = "operator-token";
+    private static final String MOVE = "\"action\": \"move\", \"group\": \"g1\", \"appliance\": \"b\"";
+
+    private final FakeOperations agent = new FakeOperations();
+    private final HttpClient client =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), Ports.reserve());
+    private final Path data;
+    private final ActionLog log;
+    private final Actions actions;
+    private final WebServer server;
+
+    ActionsTest(@TempDir Path directory) throws IOException {
+        data = directory;
+        log = new ActionLog(data);
+        actions = new Actions(() -> agent, log);
+        actions.useToken(Secrets.hash(OPERATOR));
+        server = WebServer.start(
+                new Monitoring.Http(address, List.of(), Optional.empty(), Optional.empty()),
+                () -> Optional.of(Secrets.hash(READ)),
+                new Routes(() -> agent, Optional::empty, arguments -> new RemoteCommand.Output(0, "{}", ""), actions));
+    }
+
+    @AfterEach
+    void stop() {
+        server.close();
+    }
+
+    private HttpRequest.Builder request(String path, String login) {
+        return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + address.getPort() + "/api/v1/" + path))
+                .header("Authorization", "Bearer " + login);
+    }
+
+    private HttpResponse<String> send(HttpRequest.Builder request) throws Exception {
+        return client.send(request.build(), HttpResponse.BodyHandlers.ofString());
+    }
+
+    private HttpRequest.Builder post(String step, String token, String fields) {
+        return request("actions/" + step, READ)
+                .header("X-Operator-Token", token)
+                .POST(HttpRequest.BodyPublishers.ofString("{" + fields + "}"));
+    }
+
+    private String confirmed(String fields) throws Exception {
+        String hash = Json.MAPPER
+                .readTree(send(post("plan", OPERATOR, fields)).body())
+                .path("hash")
+                .asText();
+        return fields + ", \"reason\": \"--accept-loss <b>\", \"hash\": \"" + hash + "\"";
+    }
+
+    @Test
+    void aConfirmedActionRunsAsACommandAndIsRecordedWithItsOrigin() throws Exception {
+        assertThat(send(post("run", OPERATOR, confirmed(MOVE))).statusCode()).isEqualTo(202);
+        await().until(() -> log.latest().orElseThrow().state().equals("DONE"));
+        assertThat(agent.operators)
+                .last()
+                .extracting(Requests.Operator::user, Requests.Operator::reason)
+                .containsExactly("dashboard at 127.0.0.1", "--accept-loss <b>");
+        assertThat(new ActionLog(data).history(Optional.of("g1")))
+                .extracting(Views.SagaView::kind)
+                .containsExactly("dashboard-move");
+    }
+
+    @Test
+    void theHashOfAPlanDoesNotDependOnHowLongItTook() throws Exception {
+        String maintenance = "\"action\": \"maintenance-on\", \"appliance\": \"a\"";
+        String quick = confirmed(maintenance);
+        agent.outcome = new CompletableFuture<Answer>().completeOnTimeout(Answer.done("Done."), 1, TimeUnit.SECONDS);
+        assertThat(confirmed(maintenance)).isEqualTo(quick);
+    }
+
+    @Test
+    void nothingRunsWithoutAReasonOrAfterThePlanHasChanged() throws Exception {
+        String confirmed = confirmed(MOVE);
+        assertThat(send(post("run", OPERATOR, confirmed.replace("--accept-loss <b>", " ")))
+                        .statusCode())
+                .isEqualTo(400);
+        assertThat(send(post("run", OPERATOR, confirmed.replace("\"b\"", "\"a\"")))
+                        .statusCode())
+                .isEqualTo(409);
+        agent.groups.set(0, FakeOperations.view(FakeOperations.G1, "b"));
+        assertThat(send(post("run", OPERATOR, confirmed)).statusCode()).isEqualTo(409);
+        agent.outcome = CompletableFuture.completedFuture(Answer.refused("no", List.of()));
+        assertThat(send(post("run", OPERATOR, confirmed(MOVE))).statusCode()).isEqualTo(409);
+        assertThat(log.latest()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "\"action\": \"failover\", \"group\": \"g1\", \"acceptLoss\": true",
+                "\"action\": \"failover\", \"group\": \"--accept-loss\"",
+                "\"action\": \"resume\", \"group\": \"g1\"",
+                "\"action\": \"plugin-remove\", \"plugin\": \"-y\"",
+                "\"action\": \"move\"",
+                "",
+                "x"
+            })
+    void onlyTheListedActionsWithoutOptionsAreAccepted(String fields) throws Exception {
+        assertThat(send(post("plan", OPERATOR, fields)).statusCode()).isEqualTo(400);
+        assertThat(agent.asked).isEmpty();
+    }
+
+    @Test
+    void actionsNeedTheOperatorTokenInItsOwnHeaderFromThisSite() throws Exception {
+        for (HttpRequest.Builder refused : List.of(
+                post("plan", READ, MOVE),
+                post("plan", "", MOVE).setHeader("Authorization", "Bearer " + OPERATOR),
+                post("plan", OPERATOR, MOVE).header("Origin", "https://other.test"),
+                post("plan", OPERATOR, MOVE).header("Origin", "null"),
+                post("plan", OPERATOR, MOVE).header("Sec-Fetch-Site", "same-site"))) {
+            assertThat(send(refused).statusCode()).isEqualTo(403);
+        }
+        assertThat(send(request("actions/run", OPERATOR)).statusCode()).isEqualTo(405);
+        actions.useToken("");
+        assertThat(send(post("plan", OPERATOR, MOVE)).statusCode()).isEqualTo(403);
+        assertThat(send(post("plan", "", MOVE)).statusCode()).isEqualTo(403);
+        assertThat(agent.asked).isEmpty();
+        assertThat(send(request("status", READ)).headers().firstValue("X-Frame-Options"))
+                .contains("DENY");
+    }
+
+    @Test
+    void wrongTokensOfEitherKindAreLimited() throws Exception {
+        for (int i = 0; i < Logins.ATTEMPTS; i++) {
+            assertThat(send(post("plan", "wrong" + i, MOVE)).statusCode()).isEqualTo(403);
+        }
+        assertThat(send(post("plan", OPERATOR, MOVE)).statusCode()).isEqualTo(429);
+        for (int i = 0; i < Logins.ATTEMPTS; i++) {
+            assertThat(send(request("status", OPERATOR)).statusCode()).isEqualTo(200);
+            assertThat(send(request("status", "wrong" + i)).statusCode()).isEqualTo(401);
+        }
+        assertThat(send(request("status", READ)).statusCode()).isEqualTo(429);
+    }
+
+    @Test
+    void theLimitEndsAfterAMinuteAndSparesOtherClientsAndOneOutdatedToken() throws IOException {
+        AtomicLong nanos = new AtomicLong();
+        Logins logins = new Logins(nanos::get);
+        List<String> accepted = List.of(Secrets.hash(READ));
+        InetAddress one = InetAddress.getByAddress(new byte[] {10, 0, 0, 1});
+        InetAddress other = InetAddress.getByAddress(new byte[] {10, 0, 0, 2});
+        for (int i = 0; i < 2 * Logins.ATTEMPTS; i++) {
+            logins.check(one, "wrong" + i, accepted);
+            logins.check(other, "outdated", accepted);
+        }
+        assertThat(logins.check(one, READ, accepted)).isEqualTo(Logins.Verdict.LIMITED);
+        assertThat(logins.check(other, READ, accepted)).isEqualTo(Logins.Verdict.ACCEPTED);
+        nanos.set(Duration.ofSeconds(61).toNanos());
+        assertThat(logins.check(one, READ, accepted)).isEqualTo(Logins.Verdict.ACCEPTED);
+    }
+
+    @Test
+    void anActionThatTheAgentDidNotFinishIsShownAsInterrupted() {
+        assertThat(log.begin("drill", "g1", "sfo drill g1", "x", "y")).isPresent();
+        assertThat(log.begin("drill", "g1", "sfo drill g1", "x", "y")).isEmpty();
+        assertThat(new ActionLog(data).latest().map(ActionLog.Entry::state)).contains("INTERRUPTED");
+    }
+}

@@ -1,0 +1,164 @@
+package sfo.it.scenario;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import sfo.agent.lab.Lab;
+import sfo.agent.lab.Sfo;
+import sfo.it.harness.Browser;
+import sfo.it.harness.Labs;
+import sfo.protocol.json.Json;
+import sfo.testing.LongTest;
+
+/** An operator with only a browser runs a drill, maintenance, a failover and an undo on b. */
+@LongTest
+@SuppressWarnings("NullAway.Init")
+class DashboardActionsIT extends LabStories {
+    private static final String REASON = "<b>power</b> --accept-loss";
+    private static final Path SCREENSHOTS = Path.of("target", "dashboard");
+
+    private Browser browser;
+
+    @BeforeAll
+    static void withChromium() throws Exception {
+        Labs.assumePossible("chromium", "chromedriver");
+        Files.createDirectories(SCREENSHOTS);
+    }
+
+    @Override
+    void beforeTheyStart() throws IOException {
+        Files.writeString(
+                lab.folder().resolve("b/sfo.conf"),
+                "sfo.http.listen = \"127.0.0.1:7802\"\n",
+                StandardOpenOption.APPEND);
+    }
+
+    @Test
+    void everyActionShowsItsPlanAndIsInTheHistory() throws Exception {
+        try (Browser started = Browser.start(lab.folder().resolve("browser"), argv -> lab.inside("b", argv))) {
+            browser = started;
+            browser.emulate(1200, 800, "light");
+            browser.open("http://127.0.0.1:7802/");
+            browser.awaitText(".verdict", "b is ready to take over demo");
+            assertThat(browser.count("[data-action]")).as("off by default").isZero();
+
+            logsIn(Json.MAPPER
+                    .readTree(sfo.must("a", "dashboard", "set", "--actions", "on", "--json"))
+                    .at("/body/operatorToken")
+                    .asText());
+            confirm();
+            act("move", "sfo move demo --to b");
+            awaitMirrors("b", "a");
+            act("undo", "sfo undo demo");
+            awaitMirrors("a", "b");
+            open("maintenance-on");
+            aChangedPlanIsShownInsteadOfRun();
+            act("maintenance-off", "sfo maintenance off a");
+            goHome();
+
+            failsOverOnAPhone();
+            showsThePlanOfAPluginChange();
+
+            browser.open("http://127.0.0.1:7802/#history");
+            browser.awaitText(
+                    ".page",
+                    "Dashboard failover of demo",
+                    "Dashboard drill of demo",
+                    "Dashboard maintenance off",
+                    REASON);
+            assertThat(browser.count(".page b")).isZero();
+            assertThat(Json.MAPPER.readTree(sfo.must("b", "history", "--json")).findParents("operator"))
+                    .filteredOn(entry -> entry.path("kind").asText().equals("failover"))
+                    .extracting(entry -> entry.path("operator").asText())
+                    .singleElement()
+                    .asString()
+                    .contains("dashboard at 127.0.0.1");
+            assertThat(browser.errors()).isEmpty();
+        }
+    }
+
+    private void logsIn(String token) throws IOException {
+        browser.awaitText(".actions", "Drill demo");
+        assertThat(browser.evaluate("(d => d.scrollWidth <= d.clientWidth)(document.querySelector('.drawing'))")
+                        .asBoolean())
+                .as("the cluster drawing fits")
+                .isTrue();
+        browser.screenshot(SCREENSHOTS.resolve("actions-laptop.png"));
+        browser.click("[data-action=drill]");
+        browser.press("wrong" + Browser.ENTER);
+        until(
+                "the token is refused",
+                () -> browser.count(".dialog [role=alert]") == 1 && browser.count(".dialog [name=typed]") == 1);
+        browser.press(token + Browser.ENTER);
+        browser.awaitText(".dialog", "sfo drill demo", "Confirm");
+    }
+
+    private void aChangedPlanIsShownInsteadOfRun() throws IOException {
+        browser.awaitText(".dialog", "sfo maintenance on a", "Confirm");
+        sfo.awaitDone("a", LIMIT, "move", Lab.GROUP, "--to", "b", "-y");
+        awaitMirrors("b", "a");
+        browser.press("first try" + Browser.ENTER);
+        until("the new plan is shown", () -> browser.count(".dialog [role=alert]") == 1);
+        assertThat(Sfo.group(sfo.status("b")).at("/definition/maintenance")).isEmpty();
+        assertThat(browser.count(".dialog [name=reason]:focus"))
+                .as(browser.text(".dialog"))
+                .isOne();
+        confirm();
+    }
+
+    private void failsOverOnAPhone() throws IOException {
+        browser.emulate(360, 740, "dark");
+        withoutA();
+        browser.awaitText(".actions", "Fail over demo to b");
+        browser.screenshot(SCREENSHOTS.resolve("actions-phone.png"));
+        open("failover");
+        browser.awaitText(".dialog", "Promote volume tank", "Confirm");
+        assertThat(browser.evaluate("document.querySelector('.dialog').getBoundingClientRect().bottom")
+                        .asInt())
+                .isLessThanOrEqualTo(740);
+        assertThat(browser.evaluate("document.documentElement.scrollWidth").asInt())
+                .isEqualTo(360);
+        browser.screenshot(SCREENSHOTS.resolve("plan-phone.png"));
+        confirm();
+        assertThat(serves("b")).isTrue();
+    }
+
+    /** The lab shares this machine's packages, so the one change that is asked for is one that must be refused. */
+    private void showsThePlanOfAPluginChange() throws IOException {
+        browser.emulate(1200, 800, "light");
+        browser.open("http://127.0.0.1:7802/#system");
+        browser.awaitText("[data-plugin=SmbServer]", "Remove");
+        browser.click("[data-plugin=SmbServer]");
+        browser.awaitText(".dialog", "sfo plugin remove SmbServer");
+        assertThat(browser.count(".dialog [type=submit]")).isZero();
+        browser.screenshot(SCREENSHOTS.resolve("plugin-laptop.png"));
+        browser.click(".dialog footer button");
+    }
+
+    private void open(String action) throws IOException {
+        String button = "[data-action=" + action + "]";
+        until("the page offers " + action, () -> browser.count(button) > 0);
+        browser.click(button);
+    }
+
+    private void act(String action, String command) throws IOException {
+        sfo.awaitDone("b", LIMIT, (command.substring("sfo ".length()) + " --dry-run").split(" ", -1));
+        open(action);
+        browser.awaitText(".dialog", command, "Confirm");
+        confirm();
+    }
+
+    private void confirm() throws IOException {
+        browser.press(REASON + Browser.ENTER);
+        until("the action has ended", () -> browser.count(".dialog .result:not(.busy), .dialog [role=alert]") > 0);
+        assertThat(browser.count(".dialog .result.ok"))
+                .as(browser.text(".dialog"))
+                .isOne();
+        browser.click(".dialog footer button");
+    }
+}

@@ -1,0 +1,89 @@
+package sfo.protocol.peer;
+
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The settings that commands make for all appliances. Each agent stores them, and posts them to the hello ports of its
+ * peers. They contain secrets. Fields are append-only.
+ */
+public record SharedSettings(Stamp alertsStamp, Alerts alerts, Stamp dashboardStamp, Dashboard dashboard) {
+    public static final String PATH = "/settings";
+    public static final SharedSettings NONE = new SharedSettings(Stamp.NEVER, Alerts.NONE, Stamp.NEVER, Dashboard.OFF);
+
+    public SharedSettings {
+        Stream.of(alertsStamp, alerts, dashboardStamp, dashboard).forEach(Objects::requireNonNull);
+    }
+
+    /** Orders changes. The time and the name decide only between changes that did not know of each other. */
+    public record Stamp(long version, Instant at, String appliance) {
+        static final Stamp NEVER = new Stamp(0, Instant.EPOCH, "");
+        private static final Comparator<Stamp> ORDER = Comparator.comparingLong(Stamp::version)
+                .thenComparing(Stamp::at)
+                .thenComparing(Stamp::appliance);
+
+        boolean isAfter(Stamp other) {
+            return ORDER.compare(this, other) > 0;
+        }
+    }
+
+    /** @param webhooks URLs, each with the prefix of its format */
+    public record Alerts(List<String> webhooks, Optional<Mail> mail) {
+        public static final Alerts NONE = new Alerts(List.of(), Optional.empty());
+    }
+
+    /**
+     * @param security {@code NONE}, {@code STARTTLS} or {@code TLS}
+     * @param user empty if the server needs no login
+     */
+    public record Mail(
+            String server, int port, String security, String from, List<String> to, String user, String password) {}
+
+    /**
+     * @param domain follows an appliance's name in its host name; may be empty
+     * @param readToken the token's SHA-256 in hex, like the operator token; empty while it is not needed
+     */
+    public record Dashboard(boolean remote, int port, String domain, String readToken, String operatorToken) {
+        public static final Dashboard OFF = new Dashboard(false, 7802, "", "", "");
+    }
+
+    /**
+     * The response.
+     *
+     * @param settings those of the peer, after it has merged the caller's
+     * @param url of its remote dashboard; empty if there is none
+     * @param problem why they are not in effect there; empty if they are
+     */
+    public record Reply(SharedSettings settings, String url, String problem) {}
+
+    /** Has the later version of each part. */
+    public SharedSettings merge(SharedSettings other) {
+        SharedSettings ofAlerts = other.alertsStamp.isAfter(alertsStamp) ? other : this;
+        SharedSettings ofDashboard = other.dashboardStamp.isAfter(dashboardStamp) ? other : this;
+        return new SharedSettings(
+                ofAlerts.alertsStamp, ofAlerts.alerts, ofDashboard.dashboardStamp, ofDashboard.dashboard);
+    }
+
+    /** Only a part that differs gets a new version. */
+    public SharedSettings with(Alerts newAlerts, Dashboard newDashboard, Instant now, String appliance) {
+        return new SharedSettings(
+                newAlerts.equals(alerts) ? alertsStamp : new Stamp(alertsStamp.version + 1, now, appliance),
+                newAlerts,
+                newDashboard.equals(dashboard) ? dashboardStamp : new Stamp(dashboardStamp.version + 1, now, appliance),
+                newDashboard);
+    }
+
+    /** A witness sends alerts, but has no remote dashboard. */
+    public SharedSettings forWitness() {
+        return new SharedSettings(alertsStamp, alerts, Stamp.NEVER, Dashboard.OFF);
+    }
+
+    @Override
+    public String toString() {
+        return "SharedSettings[" + alertsStamp + ", " + dashboardStamp + "]";
+    }
+}
