@@ -40,7 +40,10 @@ follow_page() {
         command=${command/DISK-A/disk-of-a}
         command=${command/DISK-B/disk-of-b}
         command=${command/SIZE/128M}
-        command=${command/TOKEN/${token:-}}
+        if [[ $command = *TOKEN* ]]; then
+            command=${command/TOKEN/${tokens[0]}}
+            tokens=("${tokens[@]:1}")
+        fi
         command=${command/https:\/\/chat./http://chat.}
         case $line in
         [abw]+*) printf '%b' "$command" >>"$work/$where/etc/sfo/sfo.conf" ;;
@@ -48,7 +51,7 @@ follow_page() {
         client#*) on_client "$command" ;;
         *) fail "expected a step for a, b, w or client" ;;
         esac 2>&1 | tee "$work/output" || fail "this step of $page_name failed: $line"
-        if grep -q '^ *sfo join ' "$work/output"; then token=$(sed -n 's/^ *sfo join //p' "$work/output"); fi
+        if grep -q '^ *sfo join ' "$work/output"; then mapfile -t tokens < <(sed -n 's/^ *sfo join //p' "$work/output"); fi
         [[ $command != *'systemctl restart sfo-agent'* ]] || await_members
         [[ ! $line =~ $1 ]] || return 0
     done
