@@ -77,11 +77,8 @@ class ServingIT extends PairStories {
             pair.a.must("share", "set", Pair.GROUP, "docs", "--read-only");
             assertThatThrownBy(() -> docs.write(0, letter)).hasMessageContaining("read-only");
             assertThat(docs.readAll()).isEqualTo(letter);
-            assertThat(pair.b
-                            .sfo("share", "set", Pair.GROUP, "docs", "--read-write")
-                            .exit())
-                    .as("typed on the one that does not hold the group")
-                    .isEqualTo(3);
+            assertThat(pair.b.sfo("share", "set", Pair.GROUP, "none", "--read-write").codes())
+                    .containsExactly("NOT-FOUND");
             pair.until(
                     "b knows it",
                     () -> pair.b.must("share", "list", Pair.GROUP).out().contains("docs"));

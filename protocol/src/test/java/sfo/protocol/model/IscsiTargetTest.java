@@ -61,8 +61,8 @@ class IscsiTargetTest {
         assertThatThrownBy(() -> target(List.of(LUN, LUN)))
                 .isInstanceOf(Invalid.class)
                 .hasMessageContaining("LUN \"1\"");
-        assertThatThrownBy(() -> new Lun(0, "tank", "luns/x", 64L << 20, "5f0c3b2a19d84e77"))
-                .hasMessageContaining("1 to 255");
+        assertThatThrownBy(() -> new Lun(-1, "tank", "luns/x", 64L << 20, "5f0c3b2a19d84e77"))
+                .hasMessageContaining("0 to 255");
         assertThatThrownBy(() -> new Lun(1, "tank", "../x", 64L << 20, "5f0c3b2a19d84e77"))
                 .hasMessageContaining("below the volume's root");
         assertThatThrownBy(() -> new Lun(1, "tank", "a,bstype=sg", 64L << 20, "5f0c3b2a19d84e77"))
