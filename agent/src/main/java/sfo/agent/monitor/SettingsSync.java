@@ -49,6 +49,7 @@ public final class SettingsSync implements SharedSettingsOperations, AutoCloseab
         return daemon;
     });
     private SharedSettings current;
+    private String problem = "";
 
     private record Wiring(Settings settings, HelloClient client, Effect effect) {}
 
@@ -161,9 +162,16 @@ public final class SettingsSync implements SharedSettingsOperations, AutoCloseab
                 current = merged;
                 LOG.info("Stored {}", merged);
             }
-            return new SharedSettings.Reply(current, wiring.join().effect().apply(current), "");
+            String url = wiring.join().effect().apply(current);
+            problem = "";
+            return new SharedSettings.Reply(current, url, "");
         } catch (IOException e) {
-            return new SharedSettings.Reply(current, "", Objects.requireNonNullElse(e.getMessage(), e.toString()));
+            String why = Objects.requireNonNullElse(e.getMessage(), e.toString());
+            if (!why.equals(problem)) {
+                LOG.warn("The shared settings are not in effect: {}", why);
+            }
+            problem = why;
+            return new SharedSettings.Reply(current, "", why);
         }
     }
 
