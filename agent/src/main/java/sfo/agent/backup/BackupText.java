@@ -1,5 +1,6 @@
 package sfo.agent.backup;
 
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -43,7 +44,11 @@ final class BackupText {
             throw new BadBackup("the file's checksum is " + expected.strip() + "; its last line says " + found.strip());
         }
         String[] lines = new String(file, 0, body, StandardCharsets.UTF_8).split("\n", -1);
-        return new ConfigBackup(
-                lines[0], Json.read(lines[1], String.class), Json.read(lines[2], String.class), lines[3]);
+        try {
+            return new ConfigBackup(
+                    lines[0], Json.read(lines[1], String.class), Json.read(lines[2], String.class), lines[3]);
+        } catch (UncheckedIOException e) {
+            throw new BadBackup("lines 2 and 3: expected the signature and the certificate as JSON strings");
+        }
     }
 }

@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
-import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -78,8 +77,7 @@ final class JoinListener {
 
     private static JoinRequest parse(String text) throws JoinRefused {
         try {
-            return Optional.ofNullable(Json.read(text, JoinRequest.class))
-                    .orElseThrow(() -> new JoinRefused("the request is empty"));
+            return Json.read(text, JoinRequest.class);
         } catch (UncheckedIOException e) {
             throw new JoinRefused("the request is malformed", e);
         }

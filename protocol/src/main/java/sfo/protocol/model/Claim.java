@@ -2,6 +2,7 @@ package sfo.protocol.model;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import java.util.Comparator;
+import java.util.Objects;
 
 /**
  * Who holds a group: an ordered ballot. The generation grows with every claim; the highest is right. Two of the same
@@ -19,6 +20,11 @@ public record Claim(long generation, String appliance, String id) implements Com
     private static final Comparator<Claim> ORDER = Comparator.comparingLong(Claim::generation)
             .thenComparing(Claim::appliance)
             .thenComparing(Claim::id);
+
+    public Claim {
+        Objects.requireNonNull(appliance, "appliance");
+        Objects.requireNonNull(id, "id");
+    }
 
     /** One that names another appliance than its maker: the one that held the group before. */
     public static Claim givenBack(long generation, String to, String id) {

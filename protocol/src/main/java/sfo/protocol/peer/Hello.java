@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import sfo.protocol.model.Claim;
 
@@ -26,6 +27,14 @@ public record Hello(
         List<Member> members,
         boolean openSaga,
         List<GroupClaim> groups) {
+    public Hello {
+        Objects.requireNonNull(appliance, "appliance");
+        Objects.requireNonNull(version, "version");
+        Objects.requireNonNull(bootIdentity, "bootIdentity");
+        members = List.copyOf(members);
+        groups = List.copyOf(groups);
+    }
+
     /**
      * A cluster: those that joined it name it as the one that formed it did.
      *
@@ -35,6 +44,11 @@ public record Hello(
         private static final Comparator<Cluster> OLDEST_FIRST =
                 Comparator.comparing(Cluster::formedAt).thenComparing(Cluster::id);
 
+        public Cluster {
+            Objects.requireNonNull(id, "id");
+            Objects.requireNonNull(formedAt, "formedAt");
+        }
+
         /** The older one first. */
         @Override
         public int compareTo(Cluster other) {
@@ -43,9 +57,20 @@ public record Hello(
     }
 
     /** @param state as in {@link sfo.protocol.control.Views.MemberView} */
-    public record Member(String appliance, String address, long uid, String state) {}
+    public record Member(String appliance, String address, long uid, String state) {
+        public Member {
+            Objects.requireNonNull(appliance, "appliance");
+            Objects.requireNonNull(address, "address");
+            Objects.requireNonNull(state, "state");
+        }
+    }
 
-    public record GroupClaim(String group, long definitionVersion, Claim claim, boolean servedHere) {}
+    public record GroupClaim(String group, long definitionVersion, Claim claim, boolean servedHere) {
+        public GroupClaim {
+            Objects.requireNonNull(group, "group");
+            Objects.requireNonNull(claim, "claim");
+        }
+    }
 
     /** Whether the incarnation {@code systemUid} of an actor system is a member of this appliance's cluster, and not downed. */
     public boolean lists(long systemUid) {

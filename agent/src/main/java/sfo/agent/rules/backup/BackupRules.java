@@ -76,11 +76,21 @@ public final class BackupRules {
         return Optional.of(new Inventory(appliance, held, claims, files));
     }
 
+    private static <T> T parse(String json, Class<T> type) throws JsonProcessingException {
+        T value = STRICT.forType(type).readValue(json);
+        if (value == null
+                || (value instanceof Inventory inventory
+                        && inventory.groups().stream().anyMatch(Objects::isNull))) {
+            throw new IllegalArgumentException("expected an object, found null");
+        }
+        return value;
+    }
+
     /** The header, or why it is none that this agent can use. */
     public static BackupHeader header(String json) throws BadBackup {
         BackupHeader header;
         try {
-            header = STRICT.forType(BackupHeader.class).readValue(json);
+            header = parse(json, BackupHeader.class);
             Objects.requireNonNull(header.ref());
         } catch (JsonProcessingException | IllegalArgumentException e) {
             throw new BadBackup("invalid backup header: " + firstLine(e));
@@ -119,7 +129,7 @@ public final class BackupRules {
         }
         Inventory inventory;
         try {
-            inventory = STRICT.forType(Inventory.class).readValue(payload);
+            inventory = parse(payload, Inventory.class);
         } catch (JsonProcessingException | IllegalArgumentException e) {
             throw new BadBackup("the payload is not a valid inventory: " + firstLine(e));
         }

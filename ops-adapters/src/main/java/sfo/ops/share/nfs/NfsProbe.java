@@ -99,25 +99,25 @@ public final class NfsProbe {
         return said;
     }
 
-    private static int port(Rpc mapper, int program) throws IOException {
+    static int port(Rpc mapper, int program) throws IOException {
         Rpc.Xdr asked = new Rpc.Xdr().number(program).number(3).number(TCP).number(0);
-        int port = mapper.call(PORT_MAPPER, 2, 3, asked).getInt();
+        int port = Rpc.number(mapper.call(PORT_MAPPER, 2, 3, asked));
         if (port < 1 || port > 65535) {
             throw new IOException("the port mapper does not know program " + program);
         }
         return port;
     }
 
-    private static String askOne(Rpc mount, Rpc nfs, NfsExport export) throws IOException {
+    static String askOne(Rpc mount, Rpc nfs, NfsExport export) throws IOException {
         Rpc.Xdr folder = new Rpc.Xdr().text(export.paths().get(0));
         ByteBuffer mounted = mount.call(MOUNT, 3, 1, folder);
-        int refused = mounted.getInt();
+        int refused = Rpc.number(mounted);
         if (refused != 0) {
             return refused == 13 ? "not exported to this client (MNT3ERR_ACCES)" : "mount status " + refused;
         }
         byte[] handle = Rpc.opaque(mounted);
         // as every client does after a mount
-        int status = nfs.call(NFS, 3, FSINFO, new Rpc.Xdr().opaque(handle)).getInt();
+        int status = Rpc.number(nfs.call(NFS, 3, FSINFO, new Rpc.Xdr().opaque(handle)));
         if (status == OK) {
             status = lookUp(nfs, handle, Rpc.User.ROOT);
         }
@@ -135,14 +135,14 @@ public final class NfsProbe {
     }
 
     private static int lookUp(Rpc nfs, byte[] directory, Rpc.User user) throws IOException {
-        return nfs.call(user, NFS, 3, LOOKUP, new Rpc.Xdr().opaque(directory).text(NOBODY_HAS_IT))
-                .getInt();
+        return Rpc.number(
+                nfs.call(user, NFS, 3, LOOKUP, new Rpc.Xdr().opaque(directory).text(NOBODY_HAS_IT)));
     }
 
     /** A server refuses squashed root from its cached attributes, which does not show that it reaches the file system. */
     private static int lookUpAsOwner(Rpc nfs, byte[] directory) throws IOException {
         ByteBuffer reply = nfs.call(NFS, 3, GETATTR, new Rpc.Xdr().opaque(directory));
-        int status = reply.getInt();
+        int status = Rpc.number(reply);
         if (status != OK) {
             return status;
         }
@@ -158,7 +158,7 @@ public final class NfsProbe {
         return (int) Math.max(1, Math.min(2000, call.left().toMillis()));
     }
 
-    private static String askByVersion4(Rpc nfs, NfsExport export) throws IOException {
+    static String askByVersion4(Rpc nfs, NfsExport export) throws IOException {
         List<String> names = Stream.of((export.paths().get(0) + "/" + NOBODY_HAS_IT).split("/"))
                 .filter(name -> !name.isEmpty())
                 .toList();
@@ -167,9 +167,9 @@ public final class NfsProbe {
         Rpc.Xdr compound = new Rpc.Xdr().text("").number(0).number(operations).number(V4_PUTROOTFH);
         names.forEach(name -> compound.number(V4_LOOKUP).text(name));
         ByteBuffer reply = nfs.call(NFS, 4, V4_COMPOUND, compound);
-        int status = reply.getInt();
+        int status = Rpc.number(reply);
         Rpc.opaque(reply);
-        boolean reachedExport = reply.getInt() == operations;
+        boolean reachedExport = Rpc.number(reply) == operations;
         if (status == PERM) {
             return NOT_PERMITTED.formatted("NFS4ERR_PERM");
         }

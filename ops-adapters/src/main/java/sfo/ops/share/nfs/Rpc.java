@@ -121,27 +121,30 @@ final class Rpc implements AutoCloseable {
     }
 
     private ByteBuffer results(ByteBuffer reply) throws IOException {
-        try {
-            int id = reply.getInt();
-            int kind = reply.getInt();
-            int denied = reply.getInt();
-            if (id != xid || kind != 1 || denied != 0) {
-                throw new IOException("the call was denied");
-            }
-            reply.getInt();
-            opaque(reply);
-            int refused = reply.getInt();
-            if (refused != 0) {
-                throw new IOException("the server does not support the call (RPC status " + refused + ")");
-            }
-            return reply;
-        } catch (java.nio.BufferUnderflowException e) {
-            throw new IOException("truncated reply", e);
+        int id = number(reply);
+        int kind = number(reply);
+        int denied = number(reply);
+        if (id != xid || kind != 1 || denied != 0) {
+            throw new IOException("the call was denied");
         }
+        number(reply);
+        opaque(reply);
+        int refused = number(reply);
+        if (refused != 0) {
+            throw new IOException("the server does not support the call (RPC status " + refused + ")");
+        }
+        return reply;
+    }
+
+    static int number(ByteBuffer results) throws IOException {
+        if (results.remaining() < Integer.BYTES) {
+            throw new IOException("truncated reply");
+        }
+        return results.getInt();
     }
 
     static byte[] opaque(ByteBuffer results) throws IOException {
-        int length = results.getInt();
+        int length = number(results);
         if (length < 0 || length > results.remaining()) {
             throw new IOException("truncated reply");
         }

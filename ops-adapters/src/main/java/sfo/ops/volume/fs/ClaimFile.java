@@ -1,5 +1,6 @@
 package sfo.ops.volume.fs;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.Channels;
@@ -13,6 +14,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import sfo.ops.api.HostException;
@@ -34,6 +36,18 @@ public final class ClaimFile {
     /** Bytes that a disk writes whole or not at all; blanks fill them. */
     private static final int SECTOR = 512;
 
+    /** A damaged file must not pass for the lowest generation. */
+    record Stored(@JsonProperty(required = true) long generation, String appliance, String id) {
+        Stored {
+            Objects.requireNonNull(appliance, "appliance");
+            Objects.requireNonNull(id, "id");
+        }
+
+        Claim claim() {
+            return new Claim(generation, appliance, id);
+        }
+    }
+
     private ClaimFile() {}
 
     /** The highest that the volume has met. */
@@ -47,7 +61,9 @@ public final class ClaimFile {
                     secondName(point).ifPresent(name -> texts.add(name.substring(SECOND_NAME.length())));
                 }
             }
-            return texts.stream().map(text -> Json.read(text, Claim.class)).max(Comparator.naturalOrder());
+            return texts.stream()
+                    .map(text -> Json.read(text, Stored.class).claim())
+                    .max(Comparator.naturalOrder());
         } catch (IOException | UncheckedIOException e) {
             throw new HostException(
                     "cannot read " + file + ", so the appliance that last served this volume is unknown: "

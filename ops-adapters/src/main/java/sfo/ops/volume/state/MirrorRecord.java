@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.Optional;
 import sfo.ops.api.HostException;
 import sfo.protocol.model.Claim;
@@ -44,8 +45,27 @@ public record MirrorRecord(
         Optional<Target> target,
         Optional<Prior> prior,
         String boot) {
+    public MirrorRecord {
+        Objects.requireNonNull(group, "group");
+        Objects.requireNonNull(volume, "volume");
+        Objects.requireNonNull(role, "role");
+        Objects.requireNonNull(claim, "claim");
+        Objects.requireNonNull(seen, "seen");
+        Objects.requireNonNull(sync, "sync");
+        Objects.requireNonNull(since, "since");
+        Objects.requireNonNull(session, "session");
+        Objects.requireNonNull(base, "base");
+    }
+
     /** A replica before its promotion. */
-    public record Prior(Role role, Claim claim, Sync sync, Instant since, String boot) {}
+    public record Prior(Role role, Claim claim, Sync sync, Instant since, String boot) {
+        public Prior {
+            Objects.requireNonNull(role, "role");
+            Objects.requireNonNull(claim, "claim");
+            Objects.requireNonNull(sync, "sync");
+            Objects.requireNonNull(since, "since");
+        }
+    }
 
     public static MirrorRecord fresh(String group, Volume volume) {
         return new MirrorRecord(

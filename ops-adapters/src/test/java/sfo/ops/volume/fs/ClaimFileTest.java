@@ -1,13 +1,16 @@
 package sfo.ops.volume.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static sfo.ops.volume.qemu.MirrorRig.call;
 import static sfo.ops.volume.qemu.MirrorRig.claim;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -57,5 +60,12 @@ class ClaimFileTest {
 
     private void run(String script, Path point) throws HostException {
         exec.need(call(), "sh", "-ec", script, point.toString());
+    }
+
+    @Test
+    void aClaimWithoutItsGenerationIsDamaged(@TempDir Path volume) throws Exception {
+        Files.writeString(
+                Files.createDirectory(volume.resolve(".sfo")).resolve("claim"), "{\"appliance\":\"a\",\"id\":\"x\"}");
+        assertThatThrownBy(() -> ClaimFile.read(volume)).isInstanceOf(HostException.class);
     }
 }
