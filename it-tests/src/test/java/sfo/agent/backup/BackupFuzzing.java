@@ -1,0 +1,40 @@
+package sfo.agent.backup;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Objects;
+import java.util.Optional;
+import sfo.agent.rules.backup.BackupParts;
+import sfo.agent.rules.backup.BackupRules;
+import sfo.agent.rules.backup.BadBackup;
+import sfo.protocol.json.Json;
+import sfo.protocol.model.BackupHeader;
+import sfo.protocol.model.ConfigBackup;
+import sfo.protocol.model.GroupDefinition;
+
+/** Lets the fuzzer reach the reader of config backups. */
+public final class BackupFuzzing {
+    private BackupFuzzing() {}
+
+    /** The input is a backup without its last line. The checksums are made to fit, because the fuzzer cannot do that. */
+    public static void read(byte[] input) throws BadBackup {
+        String body = new String(input, StandardCharsets.UTF_8);
+        ConfigBackup backup =
+                BackupText.read((body + Json.text(BackupParts.sha256(body)) + "\n").getBytes(StandardCharsets.UTF_8));
+        Objects.requireNonNull(backup.signature());
+        Objects.requireNonNull(backup.certificate());
+        BackupHeader header = BackupRules.header(backup.header());
+        BackupHeader fitting = new BackupHeader(
+                header.format(),
+                header.appliance(),
+                header.epoch(),
+                header.sequence(),
+                header.made(),
+                header.schema(),
+                BackupParts.sha256(backup.payload()),
+                BackupParts.utf8Length(backup.payload()),
+                header.parts());
+        BackupRules.content(fitting, backup.payload(), Optional.empty())
+                .groups()
+                .forEach(GroupDefinition::voters);
+    }
+}

@@ -1,0 +1,141 @@
+package sfo.it.fuzz;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import sfo.agent.cli.apply.ApplyPlan;
+import sfo.agent.rules.definition.ImportRules;
+import sfo.agent.rules.definition.TargetImportRules;
+import sfo.config.load.Settings;
+import sfo.config.load.SettingsFile;
+import sfo.config.load.StandaloneFile;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.share.importer.ShareImporter;
+import sfo.ops.share.importer.TargetImporter;
+import sfo.ops.volume.fs.ClaimFile;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordFile;
+import sfo.protocol.model.Cidr;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.FailoverInterface;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Mac;
+import sfo.protocol.model.MacChoice;
+import sfo.protocol.model.Nic;
+import sfo.protocol.model.Volume;
+
+/** The parsers of files, each followed by the rules that use its result. */
+final class FileParsers {
+    private static final Path DIRECTORY =
+            Path.of("target", "fuzz", "files-" + ProcessHandle.current().pid()).toAbsolutePath();
+    private static final List<ImportRules.Root> ROOTS = List.of(ImportRules.Root.parse("/=tank:old"));
+
+    /** Samba's own program reads what looks like an smb.conf. */
+    private static final Pattern SAMBA = Pattern.compile("(?im)^[ \\t]*+(\\[|include[ \\t]*+=)");
+
+    private static final GroupDefinition GROUP = new GroupDefinition(
+            "g1",
+            1,
+            "a",
+            List.of("a", "b"),
+            List.of(new FailoverInterface(
+                    "fo0",
+                    List.of(Cidr.parse("10.77.0.100/24")),
+                    new MacChoice(MacChoice.Kind.GIVEN, Optional.of(new Mac("02:77:00:00:01:00"))),
+                    List.of(),
+                    List.of(),
+                    Map.of("a", new Nic("eth0", Nic.Use.SHARED), "b", new Nic("eth0", Nic.Use.SHARED)))),
+            List.of(new Volume(
+                    "tank",
+                    1L << 30,
+                    Volume.FileSystem.EXT4,
+                    Volume.Mode.SYNCHRONOUS,
+                    Volume.LinkLoss.SOLO,
+                    10809,
+                    Map.of("a", "", "b", ""))),
+            List.of());
+
+    private FileParsers() {}
+
+    private static Path file(String name, byte[] content) throws IOException {
+        Path file = DIRECTORY.resolve(name);
+        Files.createDirectories(file.getParent());
+        return Files.write(file, content);
+    }
+
+    static void shares(byte[] input) throws IOException, HostException {
+        if (!SAMBA.matcher(Fuzz.text(input).replaceAll("[\\x00\\uFEFF\\uFFFD]", ""))
+                .find()) {
+            ImportRules.decided(
+                    GROUP,
+                    ROOTS,
+                    ShareImporter.read(file("shares/input", input), new Exec(), Call.within(Duration.ofSeconds(5))),
+                    share -> true,
+                    false);
+        }
+    }
+
+    static void targets(byte[] input) throws IOException {
+        TargetImporter importer = TargetImporter.read(List.of(file("targets/input", input)));
+        new TargetImportRules(List.of(GROUP), ROOTS, (volume, path) -> Optional.of(1L << 30), () -> "0123456789abcdef")
+                .decide(GROUP, importer.found(), importer.skipped());
+    }
+
+    static void groupFile(byte[] input) throws IOException {
+        ApplyPlan.Site site = new ApplyPlan.Site(
+                List.of(GROUP),
+                List.of("a", "b", "w"),
+                Optional.empty(),
+                (group, share) -> Optional.empty(),
+                Instant.EPOCH);
+        StandaloneFile.read(file("group.conf", input), top -> ApplyPlan.of(top, site, true));
+    }
+
+    static void claim(byte[] input) throws IOException, HostException {
+        file(".sfo/claim", input);
+        use(ClaimFile.read(DIRECTORY).orElseThrow());
+    }
+
+    private static void use(Claim claim) {
+        claim.isCeded();
+        Objects.requireNonNull(claim.appliance());
+    }
+
+    static void mirrorRecord(byte[] input) throws IOException, HostException {
+        file("tank.json", input);
+        MirrorRecord record = new RecordFile("g1", "tank", DIRECTORY).record().orElseThrow();
+        Stream.of(
+                        record.group(),
+                        record.volume().kind(),
+                        record.role(),
+                        record.sync(),
+                        record.since(),
+                        record.session(),
+                        record.base())
+                .forEach(Objects::requireNonNull);
+        use(record.claim());
+        use(record.seen());
+        record.prior().ifPresent(prior -> use(record.again(prior).claim()));
+    }
+
+    static Settings settings(String peers) throws IOException {
+        file("peers.conf", peers.getBytes(StandardCharsets.UTF_8));
+        return SettingsFile.load(file("sfo.conf", """
+                sfo {
+                  appliance = a, mirror-address = 10.77.0.11, endpoint { host = 10.77.0.11, port = 7800, hello-port = 7801 }
+                  tls { key = a.key, certificate = a.crt, authority = ca.crt }, join.peers-file = peers.conf
+                }
+                """.getBytes(StandardCharsets.UTF_8)));
+    }
+}
