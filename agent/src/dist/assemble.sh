@@ -24,7 +24,7 @@ install_program() {
 # The repository's layout is kept, so that the links between the pages work.
 install_manual() {
     mkdir -p "$1/agent"
-    cp ../README.md "$1"
+    cp ../README.md target/sbom.cdx.json "$1"
     cp -r docs monitoring "$1/agent"
     cp -r "$dist/licences" "$1"
 }
