@@ -77,7 +77,9 @@ class ServingIT extends PairStories {
             pair.a.must("share", "set", Pair.GROUP, "docs", "--read-only");
             assertThatThrownBy(() -> docs.write(0, letter)).hasMessageContaining("read-only");
             assertThat(docs.readAll()).isEqualTo(letter);
-            assertThat(pair.b.sfo("share", "set", Pair.GROUP, "none", "--read-write").codes())
+            assertThat(pair.b
+                            .sfo("share", "set", Pair.GROUP, "none", "--read-write")
+                            .codes())
                     .containsExactly("NOT-FOUND");
             pair.until(
                     "b knows it",

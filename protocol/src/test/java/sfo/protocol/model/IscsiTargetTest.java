@@ -69,8 +69,7 @@ class IscsiTargetTest {
                 .hasMessageContaining("without a comma");
         assertThatThrownBy(() -> new Lun(1, "tank", "luns/x", (64L << 20) + 1, "5f0c3b2a19d84e77"))
                 .hasMessageContaining("a multiple of");
-        assertThatThrownBy(() -> new Lun(1, "tank", "luns/x", 64L << 20, "a,b"))
-                .hasMessageContaining("letters and digits");
+        assertThatThrownBy(() -> new Lun(1, "tank", "luns/x", 64L << 20, "a,b")).hasMessageContaining("serial \"a,b\"");
     }
 
     @Test
