@@ -1,6 +1,7 @@
 package sfo.agent.web;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
@@ -99,6 +100,22 @@ class ActionsTest {
         assertThat(new ActionLog(data).history(Optional.of("g1")))
                 .extracting(Views.SagaView::kind)
                 .containsExactly("dashboard-move");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"plugin-install", "plugin-remove"})
+    void aPluginChangeShowsItsPackagesAndNeedsNoFurtherAnswer(String action) throws Exception {
+        String fields = "\"action\": \"" + action + "\", \"plugin\": \"IscsiServer\"";
+        assertThat(Json.MAPPER
+                        .readTree(send(post("plan", OPERATOR, fields)).body())
+                        .path("text")
+                        .asText())
+                .contains("tgt");
+        assertThat(send(post("run", OPERATOR, confirmed(fields))).statusCode()).isEqualTo(202);
+        await().until(() -> log.latest().orElseThrow().ended().isPresent());
+        assertThat(log.history(Optional.empty()))
+                .extracting(Views.SagaView::kind, Views.SagaView::state)
+                .containsExactly(tuple("dashboard-" + action, "DONE"));
     }
 
     @Test
