@@ -19,7 +19,7 @@ import sfo.protocol.model.GroupDefinition;
 final class ForwardingRoute {
     /**
      * The commands that any member accepts.  Missing here are those that
-     * delete data, that take over a group, or that read the host's own configuration.
+     * destroy a group or a volume, that take over a group, or that read the host's own configuration.
      */
     static final List<String> FORWARDED = List.of(
             "apply",

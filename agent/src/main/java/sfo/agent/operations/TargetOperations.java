@@ -2,6 +2,7 @@ package sfo.agent.operations;
 
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
@@ -9,6 +10,10 @@ import sfo.protocol.model.IscsiTarget;
 
 /** Manages iSCSI targets and their LUNs. */
 public interface TargetOperations {
+    /** A random serial number for a LUN: 16 hex digits. */
+    static String newSerial() {
+        return UUID.randomUUID().toString().replace("-", "").substring(16);
+    }
 
     CompletionStage<Answer> createTarget(Requests.NewTarget target, Requests.Operator by);
 

@@ -1,10 +1,8 @@
 package sfo.agent.tls;
 
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.HexFormat;
+import sfo.agent.rules.backup.BackupParts;
 
 /** Random tokens, and the hashes under which they are stored. */
 public final class Secrets {
@@ -21,11 +19,6 @@ public final class Secrets {
 
     /** SHA-256 in hex. */
     public static String hash(String text) {
-        try {
-            return HexFormat.of()
-                    .formatHex(MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8)));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has SHA-256", e);
-        }
+        return BackupParts.sha256(text);
     }
 }

@@ -5,6 +5,7 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * The settings of the HTTP server and of alerts.
@@ -31,7 +32,9 @@ public record Monitoring(
     }
 
     public record Mail(
-            String server, int port, Security security, String from, List<String> to, Optional<Login> login) {}
+            String server, int port, Security security, String from, List<String> to, Optional<Login> login) {
+        public static final Pattern ADDRESS = Pattern.compile("[\\w.!#$%&'*+/=?^`{|}~-]+@[A-Za-z0-9.-]+");
+    }
 
     public record Login(String user, Path passwordFile) {}
 

@@ -17,7 +17,7 @@ final class MonitoringSections {
     private static final Pattern LISTEN = Pattern.compile("(?:\\[(.+)]|([^:]+)):(\\d{1,5})");
     private static final String LISTEN_FORM = "an address and a port in quotes, such as \"127.0.0.1:7802\"";
     private static final Pattern HOST = Pattern.compile("[A-Za-z0-9_.:-]+");
-    private static final Pattern MAILBOX = Pattern.compile("[\\w.!#$%&'*+/=?^`{|}~-]+@[A-Za-z0-9.-]+");
+    private static final Pattern MAILBOX = Monitoring.Mail.ADDRESS;
     private static final Pattern LINE = Pattern.compile(".+");
     private static final String HIDDEN = "(not shown)";
 

@@ -7,13 +7,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import sfo.agent.cli.command.Session;
 import sfo.agent.operations.SharedSettingsOperations;
+import sfo.config.load.Monitoring;
 import sfo.config.load.WebhookAddress;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.SecretFile;
@@ -35,8 +35,6 @@ import sfo.protocol.peer.SharedSettings;
             "  sfo alert set --off"
         })
 final class AlertSet extends SharedSettingsCommand {
-    private static final Pattern MAILBOX = Pattern.compile("[\\w.!#$%&'*+/=?^`{|}~-]+@[A-Za-z0-9.-]+");
-
     record Body(boolean changed, List<SharedSettingsOperations.Outcome> appliances) {}
 
     @Option(
@@ -176,7 +174,7 @@ final class AlertSet extends SharedSettingsCommand {
     }
 
     private static String mailbox(String option, String address) {
-        if (!MAILBOX.matcher(address).matches()) {
+        if (!Monitoring.Mail.ADDRESS.matcher(address).matches()) {
             throw new Invalid(option, address, "one mail address, such as ops@example.com");
         }
         return address;

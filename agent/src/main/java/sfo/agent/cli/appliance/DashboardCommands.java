@@ -53,7 +53,7 @@ final class DashboardCommands extends CommandGroup {
                 names = "--actions",
                 paramLabel = "on|off",
                 description =
-                        "Let whoever has the operator token fail over, undo, move, start maintenance or a drill, and change plugins.")
+                        "Allow failover, undo, move, maintenance, drills and plugin changes from the dashboard. Each requires the operator token.")
         @Nullable
         String actions;
 

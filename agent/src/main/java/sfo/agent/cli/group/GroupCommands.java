@@ -104,7 +104,7 @@ public final class GroupCommands extends CommandGroup {
             return automatic && created.exit() == ExitCode.DONE ? withAutoFailover(group.name(), created) : created;
         }
 
-        /** A second change, because the members check their fence devices only for a group that they know. */
+        /** Makes the same change, with the same checks, as {@code sfo group set --auto-failover on}. */
         private Answer withAutoFailover(String group, Answer created) {
             Answer set = session().await(operations().groups().setAutoFailover(group, true, operator()));
             return set.exit() == ExitCode.DONE

@@ -147,7 +147,7 @@ public final class MembersCommands {
             name = "replace",
             description = {
                 "Replace a member with another appliance.",
-                "Clients are not affected. If OLD is the home" + " appliance, NEW becomes the home.",
+                "Clients are not affected. If OLD is the home appliance, NEW becomes the home.",
                 "Mirrored volumes are copied to NEW. Failover is unavailable until its replicas are up to date."
                         + " The data on OLD is not erased.",
                 "Give the same name twice to rebuild the missing replicas of a standby that was reinstalled or"

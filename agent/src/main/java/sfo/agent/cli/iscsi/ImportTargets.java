@@ -17,6 +17,7 @@ import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Subcommand;
 import sfo.agent.cli.render.Table;
 import sfo.agent.cli.share.ImportRoots;
+import sfo.agent.operations.TargetOperations;
 import sfo.agent.rules.definition.TargetImportRules;
 import sfo.ops.exec.SecretFile;
 import sfo.ops.share.importer.TargetImporter;
@@ -83,7 +84,7 @@ final class ImportTargets extends Subcommand {
                         all.stream().map(Views.GroupView::definition).toList(),
                         roots.of(this, definition),
                         this::size,
-                        () -> UUID.randomUUID().toString().replace("-", "").substring(16))
+                        TargetOperations::newSerial)
                 .decide(definition, source.found(), source.skipped());
         if (view.targets().isEmpty() || (strict && !view.skipped().isEmpty())) {
             String why = view.skipped().isEmpty()

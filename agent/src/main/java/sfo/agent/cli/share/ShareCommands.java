@@ -107,7 +107,7 @@ final class ShareCommands extends CommandGroup {
 
     @Command(
             name = "create",
-            description = "Share a directory of a volume over SMB or NFS. The" + " share is available immediately.",
+            description = "Share a directory of a volume over SMB or NFS. The share is available immediately.",
             footer = {
                 "",
                 "Examples:",

@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -64,7 +63,9 @@ public final class LocalTargets implements TargetOperations {
             return served(
                     n.group(),
                     d -> new Wanted(
-                            Optional.empty(), TargetRules.made(d, n, LocalTargets::serial, known), secret(n.chap())),
+                            Optional.empty(),
+                            TargetRules.made(d, n, TargetOperations::newSerial, known),
+                            secret(n.chap())),
                     "target " + n.name() + " was created",
                     by);
         });
@@ -77,7 +78,7 @@ public final class LocalTargets implements TargetOperations {
             return access.change(
                     c.group(),
                     d -> TargetRules.with(
-                            d, TargetRules.need(d, c.name()), TargetRules.changed(d, c, LocalTargets::serial)),
+                            d, TargetRules.need(d, c.name()), TargetRules.changed(d, c, TargetOperations::newSerial)),
                     "target " + c.name() + " was changed",
                     by);
         }
@@ -85,7 +86,7 @@ public final class LocalTargets implements TargetOperations {
                 c.group(),
                 d -> new Wanted(
                         Optional.of(TargetRules.need(d, c.name())),
-                        TargetRules.changed(d, c, LocalTargets::serial),
+                        TargetRules.changed(d, c, TargetOperations::newSerial),
                         secret(c.chap().flatMap(chap -> chap))),
                 "target " + c.name() + " was changed",
                 by);
@@ -111,11 +112,6 @@ public final class LocalTargets implements TargetOperations {
 
     private static Optional<Path> secret(Optional<Requests.Chap> chap) {
         return chap.map(Requests.Chap::secret).map(Path::of);
-    }
-
-    /** Sixteen hex digits that no other disk has. */
-    private static String serial() {
-        return UUID.randomUUID().toString().replace("-", "").substring(16);
     }
 
     private CompletionStage<Answer> served(
