@@ -133,7 +133,7 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
         List<String> command = new ArrayList<>(List.of("env", socket));
         command.addAll(Preload.prepare(servers, server, List.of(Preload.BATCH_WRITE_SAME)));
         command.addAll(List.of("tgtd", "--foreground", "--nr_iothreads", THREADS));
-        servers.start(server, command, seen, call);
+        servers.start(server, PORT, command, seen, call);
         servers.awaitListening(server, PORT, call);
         servers.await(server, () -> "accept commands", () -> control.isReady(call), call);
     }

@@ -103,7 +103,27 @@ public final class GroupServers {
     }
 
     /**
-     * Starts the server's command; returns before it serves.
+     * Starts a server that will listen on a port; returns before it does. The kernel closes a process's sockets only after
+     * the process has left its view, so the port of a server that was just stopped can still accept connections.
+     */
+    public void start(Server server, int port, List<String> command, List<Path> keep, Call call) throws HostException {
+        requireNamespace(server);
+        Namespace.of(server.group())
+                .call(
+                        () -> {
+                            while (connects(port)) {
+                                call.check(
+                                        "waiting for port " + port + " of group " + server.group() + " to become free");
+                                RunFiles.pause();
+                            }
+                            return port;
+                        },
+                        call);
+        start(server, command, keep, call);
+    }
+
+    /**
+     * Starts the server's command. Returns before it serves, but not before {@link #stop} can find its processes.
      *
      * @param keep folders on volumes that it must see; mounts that lead to none of them are not in its view, so that the
      *     server holds no volume of another group
@@ -117,14 +137,15 @@ public final class GroupServers {
         } else {
             exec.daemon(argv, Map.of(), log);
         }
+        long giveUpAt = System.nanoTime() + START.toNanos();
+        while (!Files.exists(server.file(BEGUN)) && System.nanoTime() - giveUpAt < 0) {
+            RunFiles.pause();
+        }
     }
 
     /** {@code command} as it runs in the group host and in a view of its own; see {@link #start}. */
     public List<String> inView(Server server, List<String> command, List<Path> keep) throws HostException {
-        if (!Files.exists(namespace(server.group()))) {
-            throw new HostException("the network namespace of group " + server.group() + " does not exist at "
-                    + namespace(server.group()) + "; run: sfo resume " + server.group());
-        }
+        requireNamespace(server);
         try {
             Files.createDirectories(server.file("run"));
             Files.deleteIfExists(server.file(BEGUN));
@@ -142,6 +163,13 @@ public final class GroupServers {
         argv.add("--");
         argv.addAll(command);
         return argv;
+    }
+
+    private static void requireNamespace(Server server) throws HostException {
+        if (!Files.exists(namespace(server.group()))) {
+            throw new HostException("the network namespace of group " + server.group() + " does not exist at "
+                    + namespace(server.group()) + "; run: sfo resume " + server.group());
+        }
     }
 
     /** The mounts of its view as mount reads them, in their order: its own {@code /run} with what it keeps of the host's. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.network.Namespace;
 import sfo.ops.server.GroupServers.Server;
 import sfo.ops.share.GroupHostLab;
 import sfo.testing.HostTest;
@@ -192,6 +194,41 @@ class GroupServersTest {
             servers.stop(server, Duration.ofMillis(100), GroupHostLab.call(5));
             assertThat(lab.processes()).isEmpty();
             assertThat(server.folder()).doesNotExist();
+        }
+    }
+
+    @Test
+    @HostTest
+    void aServerIsNotStartedWhileItsPortStillAcceptsConnections() throws Exception {
+        GroupHostLab.assumeHost();
+        try (GroupHostLab lab = new GroupHostLab("svport")) {
+            GroupServers servers = new GroupServers(lab.exec, dir);
+            Server server = servers.server(lab.group, "smb");
+            List<String> command = List.of("sleep", "600");
+            try (ServerSocket previous =
+                    Namespace.of(lab.group).call(() -> new ServerSocket(445, 1000), GroupHostLab.call(20))) {
+                assertThatThrownBy(() -> servers.start(
+                                server, previous.getLocalPort(), command, List.of(), GroupHostLab.call(1)))
+                        .isInstanceOf(HostException.class);
+                assertThat(servers.processes(server)).isEmpty();
+            }
+            servers.start(server, 445, command, List.of(), GroupHostLab.call(20));
+            assertThat(servers.processes(server)).hasSize(1);
+            servers.stop(server, Duration.ZERO, GroupHostLab.call(20));
+        }
+    }
+
+    @Test
+    @HostTest
+    void aServerThatIsStoppedRightAfterItsStartLeavesNoProcess() throws Exception {
+        GroupHostLab.assumeHost();
+        try (GroupHostLab lab = new GroupHostLab("svsoon")) {
+            GroupServers servers = new GroupServers(lab.exec, dir);
+            Server server = servers.server(lab.group, "smb");
+            servers.start(server, List.of("sleep", "600"), List.of(), GroupHostLab.call(20));
+            assertThat(servers.processes(server)).isNotEmpty();
+            servers.stop(server, Duration.ZERO, GroupHostLab.call(20));
+            assertThat(lab.processes()).isEmpty();
         }
     }
 }

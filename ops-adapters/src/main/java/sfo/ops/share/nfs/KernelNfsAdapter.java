@@ -238,7 +238,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         List<String> command = List.of("unshare", "--uts", "/bin/sh", script(server), "start");
         List<String> argv = new ArrayList<>(command);
         argv.addAll(List.of(server.folder().toString(), server.group(), state.toString()));
-        servers.start(server, argv, seen, call);
+        servers.start(server, PORT, argv, seen, call);
         servers.awaitListening(server, PORT, call);
         servers.await(server, () -> "finish starting", () -> Files.exists(server.file(READY)), call);
     }

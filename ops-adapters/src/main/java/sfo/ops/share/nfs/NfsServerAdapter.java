@@ -263,7 +263,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
                 servers,
                 server,
                 synced ? List.of(Preload.END_GRACE, Preload.SYNC_CHANGES) : List.of(Preload.END_GRACE));
-        servers.start(server, argv, seen, call);
+        servers.start(server, PORT, argv, seen, call);
         if (!synced) {
             durable(state, call);
         }

@@ -216,7 +216,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
             command.addAll(Preload.prepare(servers, server, List.of(Preload.SYNC_CHANGES)));
         }
         command.addAll(List.of("smbd", "--foreground", "--no-process-group", "--configfile=" + server.file(CONF)));
-        servers.start(server, command, seen, call);
+        servers.start(server, PORT, command, seen, call);
         Call rest = servers.whileBusy(server, call, wait -> servers.awaitListening(server, PORT, wait));
         if (synced) {
             Preload.requireSynced(servers, server, rest);
