@@ -121,6 +121,11 @@ final class Hands {
                     effect(id, step, false, () -> act(step));
                 }
                 long later = half ? 400 : 0;
+                if (half && step.resource() instanceof Resource.OpenInterface) {
+                    // As StepRunner does, wait for the command and then look: a step that failed has not opened.
+                    later = Math.max(
+                            later, busyUntil.getOrDefault(step.resource().title(), 0L) - world.now());
+                }
                 part.node.later(
                         later,
                         () -> saga.take(new SagaInput.Applied(

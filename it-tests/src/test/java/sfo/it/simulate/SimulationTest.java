@@ -136,7 +136,8 @@ class SimulationTest {
                 3_712_345_068L,
                 2_712_346_320L,
                 3_838_380_246L,
-                5_276_594_043L
+                5_276_594_043L,
+                3_195_032_503L
             })
     void schedulesThatOnceFailedHold(long seed) {
         assertThat(Simulation.run(new Core(), seed).violation()).isEmpty();
