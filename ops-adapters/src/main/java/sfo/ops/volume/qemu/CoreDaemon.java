@@ -35,6 +35,9 @@ final class CoreDaemon {
     private static final List<String> LINKS = List.of("link-0", "link-1");
 
     static final String BACKING = "backing";
+    /** The node, and its bitmap, from which one round of a resync copies. */
+    static final String ROUND = "round";
+
     private static final String IMAGE = "image";
     private static final String FILTER = "copy-before-write";
     /** Older agents' exports, which took writes without TLS, have another name: they are opened anew. */
@@ -295,6 +298,7 @@ final class CoreDaemon {
     }
 
     void dropRemote(Call call) throws HostException {
+        drop(ROUND, call); // An agent that was killed may have left it.
         drop(REMOTE, call);
         for (String link : LINKS) {
             drop(link, call);
@@ -312,6 +316,38 @@ final class CoreDaemon {
     /** Begins to remember what is written from now on. */
     void addBitmap(String name, Call call) throws HostException {
         daemon.execute(call, "block-dirty-bitmap-add", Map.of("node", NODE, "name", name, "granularity", GRANULARITY));
+    }
+
+    /** Adds a bitmap that also has everything that {@code from} has now. */
+    void copyBitmap(String from, String name, Call call) throws HostException {
+        addBitmap(name, call);
+        daemon.execute(
+                call, "block-dirty-bitmap-merge", Map.of("node", NODE, "target", name, "bitmaps", List.of(from)));
+    }
+
+    /**
+     * Adds the node {@link #ROUND}, and moves the bitmap's content to it. A backup job puts a copy-before-write filter
+     * above its source, which fails or delays a write whenever the target does. Clients write below this node, so
+     * they do not pass the filter. What they change during the round is in the bitmap again.
+     */
+    void beginRound(String bitmap, Call call) throws HostException {
+        drop(ROUND, call);
+        daemon.execute(
+                call,
+                "blockdev-add",
+                Map.of("driver", "raw", "node-name", ROUND, "file", NODE, "read-only", true, "force-share", true));
+        daemon.execute(
+                call, "block-dirty-bitmap-add", Map.of("node", ROUND, "name", ROUND, "granularity", GRANULARITY));
+        Map<String, Object> from = Map.of("node", NODE, "name", bitmap);
+        Map<String, Object> merge = Map.of("node", ROUND, "target", ROUND, "bitmaps", List.of(from));
+        daemon.execute(
+                call,
+                "transaction",
+                Map.of(
+                        "actions",
+                        List.of(
+                                Map.of("type", "block-dirty-bitmap-merge", "data", merge),
+                                Map.of("type", "block-dirty-bitmap-clear", "data", from))));
     }
 
     /**

@@ -203,12 +203,12 @@ final class MirrorJobs {
     }
 
     /**
-     * Copies to the remote what the bitmap says, and clears it; it stays as it was if that fails.
+     * Copies to the remote what {@link CoreDaemon#beginRound} has selected.
      *
      * @param limited whether it may take its time
      * @param listener called repeatedly with the progress of this copy
      */
-    void copyDirty(String bitmap, boolean limited, Consumer<ResyncProgress> listener, Call call) throws HostException {
+    void copyRound(boolean limited, Consumer<ResyncProgress> listener, Call call) throws HostException {
         String id = "copy";
         daemon.execute(
                 call,
@@ -217,13 +217,13 @@ final class MirrorJobs {
                         "job-id",
                         id,
                         "device",
-                        CoreDaemon.NODE,
+                        CoreDaemon.ROUND,
                         "target",
                         CoreDaemon.REMOTE,
                         "sync",
                         "incremental",
                         "bitmap",
-                        bitmap,
+                        CoreDaemon.ROUND,
                         "speed",
                         limited ? limit : 0,
                         "on-target-error",

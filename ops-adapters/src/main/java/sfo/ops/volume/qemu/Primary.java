@@ -7,6 +7,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.network.Namespace;
 import sfo.ops.network.PathMtu;
 import sfo.ops.volume.Mirror;
+import sfo.ops.volume.qemu.link.RetryPause;
 import sfo.ops.volume.state.Claims;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordStamps;
@@ -86,6 +87,10 @@ final class Primary {
                 throw new HostException(fault.get());
             }
         }
+        if (side.retries.shouldPause(System.nanoTime())) {
+            throw new HostException("the resync failed repeatedly; the next attempt follows within "
+                    + RetryPause.LONGEST.toSeconds() + " s");
+        }
         if (side.stalls.shouldPause(System.nanoTime())) {
             throw new HostException("the replica stalled repeatedly; the next attempt follows within a minute");
         }
@@ -123,8 +128,9 @@ final class Primary {
         }
         boolean compares = since.isPresent() && !remembered.containsKey(since.get());
         if (compares) {
-            since = Optional.of(Resync.DIFFERENT);
             side.core.addBitmap(Resync.DIFFERENT, call);
+        } else if (since.isPresent()) {
+            side.core.copyBitmap(since.get(), Resync.DIFFERENT, call);
         }
         side.core.addBitmap(QemuVolume.bitmap(session), call);
         MirrorRecord next = record.linked(session, base.orElse(""), Optional.of(target));
@@ -136,7 +142,7 @@ final class Primary {
             Optional<Differences> differences = compares
                     ? Optional.of(new Differences(mirror.backing(side.group, volume), other))
                     : Optional.empty();
-            Resync resync = new Resync(mirror.exec(), side, next, since.get(), differences);
+            Resync resync = new Resync(mirror.exec(), side, next, differences);
             side.resync(resync);
             resync.start();
         } else {

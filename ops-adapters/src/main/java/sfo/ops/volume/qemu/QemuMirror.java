@@ -467,6 +467,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         with(group, volume.name(), side -> {
             if (side.needRecord().role() == Role.PRIMARY && side.coreDaemon.running()) {
                 Primary.stopWaiting(side, call);
+                side.retries.reset();
                 for (String bitmap : side.core.bitmaps(call).keySet()) {
                     side.core.dropBitmap(bitmap, call);
                 }

@@ -25,6 +25,7 @@ import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.qemu.daemon.DaemonKeys;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.ops.volume.qemu.link.LinkEvidence;
+import sfo.ops.volume.qemu.link.RetryPause;
 import sfo.ops.volume.qemu.link.StallWatch;
 import sfo.ops.volume.qemu.link.VoteHold;
 import sfo.ops.volume.qemu.link.WriteHold;
@@ -59,6 +60,7 @@ final class QemuVolume {
     final MirrorJobs jobs;
     final CleanShutdown cleanShutdown;
     final StallWatch stalls = new StallWatch();
+    final RetryPause retries = new RetryPause();
     final LinkEvidence evidence = new LinkEvidence();
     /** The bitmap of a primary whose mirror ended in order: empty for as long as both sides stay equal. */
     static final String ORDERLY = "since-orderly-end";
@@ -324,6 +326,9 @@ final class QemuVolume {
         MirrorJobs.Mirroring job = jobs.mirror(call);
         boolean mirrors = now.sync() == Sync.REPLICATING || now.sync() == Sync.BLOCKED;
         boolean block = now.volume().onLinkLoss() == Volume.LinkLoss.BLOCK;
+        if (mirrors) {
+            retries.reset();
+        }
         if (now.sync() == Sync.SYNCING) {
             jobs.pace(job, call);
         }
@@ -348,6 +353,9 @@ final class QemuVolume {
             boolean waits = Instant.now().isBefore(lastAlive(now).plus(Timings.WRITE_HOLD));
             if (mirrors && !goesAlone() && job != MirrorJobs.Mirroring.NONE && waits) {
                 return;
+            }
+            if (!mirrors && connected) {
+                retries.onFailure(System.nanoTime());
             }
             // before anything else: from here on this side has writes that the other one lacks
             save(now.in(Sync.SOLO, mirrors ? lastAlive(now) : now.since()));

@@ -22,7 +22,7 @@ import sfo.protocol.model.ResyncProgress;
  */
 final class Resync {
     private static final Logger LOG = LoggerFactory.getLogger(Resync.class);
-    /** The bitmap of what a comparison found, and of what was written since it began. */
+    /** The bitmap of what is still to be copied. Each round clears it, so it is of no use after a failure. */
     static final String DIFFERENT = "different";
 
     /** Large disks take days. */
@@ -34,21 +34,20 @@ final class Resync {
     private final Exec exec;
     private final QemuVolume side;
     private final MirrorRecord begun;
-    private final String bitmap;
     private final Optional<Differences> differences;
     private final Thread thread;
     private volatile boolean stopped;
     private volatile ResyncProgress progress;
 
     /**
-     * The record {@code begun} is as it was when this began; the {@code bitmap} tells what to send, and the
-     * {@code differences}, where they are to be found first.
+     * @param begun the record as it was when this began
+     * @param differences present if they must first be found, and added to {@link #DIFFERENT}
      */
-    Resync(Exec exec, QemuVolume side, MirrorRecord begun, String bitmap, Optional<Differences> differences) {
+    Resync(Exec exec, QemuVolume side, MirrorRecord begun, Optional<Differences> differences) {
         this.exec = exec;
         this.side = side;
         this.begun = begun;
-        this.bitmap = bitmap;
+
         this.differences = differences;
         this.progress = differences.isPresent()
                 ? ResyncProgress.comparing(0, begun.volume().bytes())
@@ -84,16 +83,24 @@ final class Resync {
             boolean equal = copy(call);
             locked(() -> {
                 if (equal) {
-                    side.core.dropBitmap(bitmap, call);
+                    dropOlderBitmaps(call);
                     side.save(side.needRecord().as(Role.PRIMARY, Sync.REPLICATING, Instant.now()));
                 } else {
                     side.jobs.endJobs(call);
-                    side.core.dropBitmap(bitmap, call); // all is copied: it proves nothing any more
+                    dropOlderBitmaps(call); // Everything is copied.
                     side.jobs.startMirror(true, begun.volume().mode(), call);
                 }
             });
         } catch (HostException e) {
             fail(e);
+        }
+    }
+
+    private void dropOlderBitmaps(Call call) throws HostException {
+        for (String bitmap : side.core.bitmaps(call).keySet()) {
+            if (!bitmap.equals(QemuVolume.bitmap(begun.session()))) {
+                side.core.dropBitmap(bitmap, call);
+            }
         }
     }
 
@@ -133,12 +140,13 @@ final class Resync {
     private void copyDirty(boolean limited, Call call) throws HostException {
         ResyncProgress before = progress;
         long done = before.doneBytes();
-        side.jobs.copyDirty(
-                bitmap,
+        side.core.beginRound(DIFFERENT, call);
+        side.jobs.copyRound(
                 limited,
                 round -> progress = ResyncProgress.copying(
                         done + round.doneBytes(), Math.max(before.totalBytes(), done + round.totalBytes())),
                 call);
+        side.core.drop(CoreDaemon.ROUND, call);
     }
 
     /** @return false if they cannot be compared */
@@ -151,7 +159,7 @@ final class Resync {
                     (end, differ) -> {
                         progress = ResyncProgress.comparing(end, all);
                         if (!differ.isEmpty()) {
-                            side.core.mark(bitmap, differ, all, side.front.socket(), exec, call);
+                            side.core.mark(DIFFERENT, differ, all, side.front.socket(), exec, call);
                         }
                         found[0] += differ.stream()
                                 .mapToLong(Differences.Range::bytes)
@@ -184,7 +192,7 @@ final class Resync {
 
     /** Bytes; as if there were some if the bitmap is gone. */
     private long left(Call call) throws HostException {
-        return side.core.bitmaps(call).getOrDefault(bitmap, 1L);
+        return side.core.bitmaps(call).getOrDefault(DIFFERENT, 1L);
     }
 
     private void fail(HostException why) {
@@ -193,6 +201,7 @@ final class Resync {
         try {
             locked(() -> {
                 side.detail(String.valueOf(why.getMessage()));
+                side.retries.onFailure(System.nanoTime());
                 side.save(side.needRecord().in(Sync.SOLO, begun.since()));
                 side.jobs.endJobs(call);
                 side.core.dropRemote(call);

@@ -226,6 +226,42 @@ class MirrorLinkTest {
         return side.mirror.sums(GROUP, volume, first, count, call());
     }
 
+    /** The limit keeps the copy running, and the client overwrites what it has not reached. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aResyncThatFailsDoesNotFailAClientsWrite(boolean compares) throws Exception {
+        rig.serving(volume, FIRST);
+        rig.b.in(() -> {
+            rig.b.mirror.closeTarget(GROUP, volume, false, call());
+            return 0;
+        });
+        rig.a.await(volume, Sync.SOLO);
+        Path file = rig.a.point().resolve("data/alone");
+        write(file, 64);
+        if (compares) {
+            rig.a.mirror.distrust(GROUP, volume, call());
+        }
+        rig.limitResyncs(1 << 20);
+        rig.begin(rig.a, rig.b, volume, FIRST);
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(30))
+                .until(() -> rig.a
+                        .state(volume)
+                        .resync()
+                        .filter(progress -> progress.phase().equals(ResyncProgress.COPYING) && progress.doneBytes() > 0)
+                        .isPresent());
+
+        rig.a.mirror.close(); // Without an agent, nothing ends the copy before the write meets it.
+        rig.b.kill(volume);
+        write(file, 64);
+
+        rig.limitResyncs(0);
+        rig.a.await(volume, Sync.SOLO);
+        rig.mirror(rig.a, rig.b, volume, FIRST);
+        rig.a.unmount(volume, FIRST);
+        assertThat(rig.mismatch()).isEqualTo(-1);
+    }
+
     @Test
     void aResyncThatWasCutOffIsNeverPromoted() throws Exception {
         rig.serving(volume, FIRST);
