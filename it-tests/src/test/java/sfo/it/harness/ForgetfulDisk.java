@@ -13,7 +13,8 @@ import sfo.ops.exec.Exec;
 
 /**
  * A disk of an appliance in namespaces, with a volatile write cache as disks have: the cache is in the memory of a process
- * of the appliance, so a power cut takes it, and with it whatever nobody flushed.
+ * of the appliance, so a power cut takes it, and with it whatever nobody flushed. It fails requests while the file
+ * {@code no-writes} or {@code no-reads} exists in the appliance's {@code /run/disk-NAME}.
  */
 public final class ForgetfulDisk {
     /** The loop device is detached by the kernel when its last user is gone: it lives as long as the appliance's power. */
@@ -23,7 +24,9 @@ public final class ForgetfulDisk {
             run=/run/disk-$(basename "$link")
             mkdir "$run"
             : >"$run/file"
-            nbdkit -U "$run/nbd" --filter=cache file "$platter" cache=writeback
+            nbdkit -P "$run/pid" -U "$run/nbd" --filter=error --filter=cache file "$platter" cache=writeback error=EIO \\
+                error-pwrite-rate=100% error-pwrite-file="$run/no-writes" error-zero-rate=100% error-zero-file="$run/no-writes" \\
+                error-pread-rate=100% error-pread-file="$run/no-reads"
             nbdfuse "$run/file" "nbd+unix:///?socket=$run/nbd" >"$run/log" 2>&1 &
             while [ "$(stat -c %s "$run/file")" = 0 ]; do sleep 0.02; done
             device=$(losetup --find --show "$run/file")

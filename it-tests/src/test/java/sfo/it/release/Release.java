@@ -13,8 +13,8 @@ import sfo.ops.exec.Exec;
 import sfo.testing.Released;
 
 /** A built checkout of a released commit. */
-record Release(Path checkout) {
-    static Release build(Released released) throws HostException {
+public record Release(Path checkout) {
+    public static Release build(Released released) throws HostException {
         return new Release(Path.of(
                 run(List.of(Path.of("bin/build-release").toAbsolutePath().toString(), released.commit))
                         .strip()));
@@ -24,7 +24,7 @@ record Release(Path checkout) {
         return new Exec().need(Call.within(Duration.ofMinutes(10)), argv, "");
     }
 
-    Path launcher() {
+    public Path launcher() {
         return checkout.resolve("agent/bin/sfo");
     }
 

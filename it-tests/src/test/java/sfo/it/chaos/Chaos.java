@@ -1,0 +1,55 @@
+package sfo.it.chaos;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Optional;
+import sfo.it.release.Release;
+import sfo.testing.Released;
+
+/** The main class of {@code it-tests/bin/chaos}, which has checked the arguments. */
+public final class Chaos {
+    private Chaos() {}
+
+    /** @param args the minutes, the seed, the first episode and the last; episode 0 is the upgrade from 0.1.0 */
+    public static void main(String[] args) throws Exception {
+        Checker checker = run(
+                Duration.ofMinutes(Long.parseLong(args[0])),
+                Long.parseLong(args[1]),
+                Integer.parseInt(args[2]),
+                Integer.parseInt(args[3]));
+        System.exit(checker.violations().isEmpty() ? 0 : 1);
+    }
+
+    static Checker run(Duration time, long seed, int first, int last) throws Exception {
+        Path directory = Files.createDirectories(Path.of("target", "chaos", seed + "-" + first));
+        Optional<Path> release =
+                first == 0 ? Optional.of(Release.build(Released.V0_1_0).launcher()) : Optional.empty();
+        try (ChaosSite site = new ChaosSite()) {
+            site.serve(release);
+            try (Run run = new Run(site, directory)) {
+                long begin = System.nanoTime();
+                boolean ready = (first > 0 || run.upgrade(seed)) && run.prepare();
+                int played = first;
+                for (int number = Math.max(1, first);
+                        ready && number <= last && System.nanoTime() - begin < time.toNanos();
+                        number++) {
+                    Episode episode = Episode.of(seed, number);
+                    System.out.printf(
+                            "%s  episode %d: %s%n",
+                            Instant.now().truncatedTo(ChronoUnit.SECONDS), number, episode.name());
+                    ready = run.play(episode);
+                    played = number;
+                }
+                Checker checker = run.check();
+                Report.print(checker, Duration.ofNanos(System.nanoTime() - begin));
+                System.out.printf(
+                        "The history, the capture and the logs are in %s. To replay:%n", directory.toAbsolutePath());
+                System.out.printf("  it-tests/bin/chaos --seed %d --episodes %d-%d%n", seed, first, played);
+                return checker;
+            }
+        }
+    }
+}

@@ -1,0 +1,204 @@
+package sfo.it.chaos;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Judges a history and a capture from the switch. It uses nothing of the product. */
+final class Checker {
+    /** How long a status may say healthy while a client fails. */
+    static final long FALSE_HEALTH_MILLIS = 30_000;
+    /** No group leaves an appliance and returns to it within this time. */
+    private static final long ROUND_TRIP_MILLIS = 500;
+
+    private static final Pattern FRAME = Pattern.compile("^(\\d+)\\.(\\d{3})\\d* p[01](\\w+)\\s");
+
+    enum Check {
+        DATA,
+        LOCKS,
+        ADDRESS,
+        SERVICE,
+        RECOVERY,
+        STATUS
+    }
+
+    record Violation(Check check, long at, String detail) {}
+
+    private final List<Event> events;
+    private final List<String> capture;
+    /** For each client, the times at which a write was acknowledged. */
+    private final Map<String, NavigableSet<Long>> acknowledged = new TreeMap<>();
+
+    private final List<Violation> found = new ArrayList<>();
+
+    /** @param capture the output of {@code tcpdump -i any -e -tt} for frames from the failover address */
+    Checker(List<Event> events, List<String> capture) {
+        this.events = events;
+        this.capture = capture;
+        for (Event write : all("write")) {
+            NavigableSet<Long> times = acknowledged.computeIfAbsent(write.actor(), client -> new TreeSet<>());
+            if (write.ok()) {
+                times.add(write.end());
+            }
+        }
+        checkData();
+        checkLocks();
+        checkAddress();
+        checkService();
+        checkStatus();
+    }
+
+    List<Violation> violations() {
+        return found.stream().sorted(Comparator.comparingLong(Violation::at)).toList();
+    }
+
+    List<Event> all(String action) {
+        return events.stream().filter(event -> event.is(action)).toList();
+    }
+
+    /** The longest time for which a client had no write acknowledged, of those that begin within the event. */
+    long outage(Event during) {
+        long longest = 0;
+        for (NavigableSet<Long> times : acknowledged.values()) {
+            long last = Objects.requireNonNullElse(times.floor(during.begin()), during.begin());
+            for (long time : times.tailSet(last, false)) {
+                if (last > during.end()) {
+                    break;
+                }
+                longest = Math.max(longest, time - last);
+                last = time;
+            }
+            longest = Math.max(longest, during.end() - last);
+        }
+        return longest;
+    }
+
+    /**
+     * Each block, and each renamed file's name, is a register that one client uses. A read must return the last
+     * acknowledged value, or that of a request with an unknown outcome, which the server may execute at any later time.
+     */
+    private void checkData() {
+        Map<String, String> stored = new HashMap<>();
+        Map<String, Set<String>> unknown = new HashMap<>();
+        for (Event event : events) {
+            String register = event.actor() + " " + event.key();
+            if (event.is("write") || event.is("rename")) {
+                Set<String> possible = unknown.computeIfAbsent(register, key -> new HashSet<>());
+                if (event.ok()) {
+                    stored.put(register, event.value());
+                    possible.remove("torn");
+                    if (event.is("rename")) {
+                        possible.clear(); // An earlier rename no longer finds its source.
+                    }
+                } else {
+                    possible.add(event.value());
+                    if (event.is("write")) {
+                        possible.add("torn");
+                    }
+                }
+            } else if (event.is("read") && event.ok()) {
+                String expected = stored.getOrDefault(register, "0");
+                if (!event.value().equals(expected)
+                        && !unknown.getOrDefault(register, Set.of()).contains(event.value())) {
+                    found.add(new Violation(
+                            Check.DATA, event.end(), register + ": read " + event.value() + ", expected " + expected));
+                }
+            }
+        }
+    }
+
+    /** A hold runs from the grant to the request to unlock, and is ok if the server still knew the lock then. */
+    private void checkLocks() {
+        Map<String, Event> last = new HashMap<>();
+        all("hold").stream()
+                .filter(Event::ok)
+                .sorted(Comparator.comparingLong(Event::begin))
+                .forEach(hold -> {
+                    Event before = last.put(hold.key(), hold);
+                    if (before != null && hold.begin() < before.end()) {
+                        found.add(new Violation(
+                                Check.LOCKS,
+                                hold.begin(),
+                                before.actor() + " and " + hold.actor() + " held the same lock"));
+                    }
+                });
+    }
+
+    /** A client asks for the address ten times a second, so two owners show as frames that alternate. */
+    private void checkAddress() {
+        Map<String, Long> lastFrame = new HashMap<>();
+        String speaker = "";
+        long reported = Long.MIN_VALUE;
+        for (String line : capture) {
+            Matcher frame = FRAME.matcher(line);
+            if (frame.find()) {
+                long at = Long.parseLong(frame.group(1) + frame.group(2));
+                String appliance = frame.group(3);
+                Long before = lastFrame.put(appliance, at);
+                if (before != null && !appliance.equals(speaker) && at - before < ROUND_TRIP_MILLIS) {
+                    if (at - ROUND_TRIP_MILLIS > reported) {
+                        found.add(new Violation(Check.ADDRESS, at, speaker + " and " + appliance + " both answered"));
+                    }
+                    reported = at;
+                }
+                speaker = appliance;
+            }
+        }
+        if (lastFrame.isEmpty()) {
+            found.add(new Violation(Check.ADDRESS, 0, "the capture has no frame from the failover address"));
+        }
+    }
+
+    private void checkService() {
+        for (Event promise : all("promise")) {
+            acknowledged.forEach((client, times) -> {
+                if (times.subSet(promise.begin(), true, promise.end(), true).isEmpty()) {
+                    found.add(new Violation(
+                            Check.SERVICE, promise.end(), client + " was not served during " + promise.value()));
+                }
+            });
+        }
+        for (Event recovery : all("recovery")) {
+            if (!recovery.ok()) {
+                found.add(new Violation(Check.RECOVERY, recovery.end(), recovery.value()));
+            }
+        }
+        for (Event command : all("command")) {
+            if (command.value().contains("--override") || command.value().contains("--accept-loss")) {
+                found.add(new Violation(Check.RECOVERY, command.end(), "needed: sfo " + command.value()));
+            }
+        }
+    }
+
+    private void checkStatus() {
+        Map<String, Long> healthySince = new HashMap<>();
+        for (Event status : all("status")) {
+            if (!status.ok()) {
+                healthySince.remove(status.actor());
+                continue;
+            }
+            long from = status.end() - FALSE_HEALTH_MILLIS;
+            if (healthySince.computeIfAbsent(status.actor(), appliance -> status.end()) <= from) {
+                acknowledged.forEach((client, times) -> {
+                    if (times.subSet(from, status.end()).isEmpty()) {
+                        found.add(new Violation(
+                                Check.STATUS,
+                                status.end(),
+                                status.actor() + " said healthy while " + client + " failed"));
+                        healthySince.remove(status.actor());
+                    }
+                });
+            }
+        }
+    }
+}

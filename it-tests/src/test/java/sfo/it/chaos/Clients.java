@@ -1,0 +1,174 @@
+package sfo.it.chaos;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+import sfo.agent.lab.Lab;
+import sfo.agent.lab.NamespaceLab;
+import sfo.ops.api.HostException;
+import sfo.protocol.model.IscsiTarget;
+
+/** The clients of a run. Each records every request in the history. */
+final class Clients implements AutoCloseable {
+    private static final int SLOTS = 256;
+    private static final long PACE_MILLIS = 100;
+    private static final Map<String, String> NAMES =
+            Map.of("smb", "s", "nfs3", "/n", "nfs4", "/n", "iscsi", IscsiTarget.iqn(Lab.GROUP, "vm"));
+    private static final List<String> WRITERS = List.of("smb", "nfs3", "iscsi");
+
+    private final NamespaceLab lab;
+    private final History history;
+    private final Path program;
+    private final Workers workers = new Workers();
+    private final Map<String, Long> lastWriteBegan = new ConcurrentHashMap<>();
+    private final Process prober;
+
+    Clients(NamespaceLab lab, History history) throws IOException, HostException {
+        this.lab = lab;
+        this.history = history;
+        this.program = Connection.compile(lab.folder());
+        this.prober = new ProcessBuilder(command("arp", "eth0"))
+                .inheritIO()
+                .redirectInput(ProcessBuilder.Redirect.PIPE)
+                .start();
+    }
+
+    private List<String> command(String protocol, String name) {
+        return lab.atClient(List.of(program.toString(), protocol, Lab.ADDRESS, name));
+    }
+
+    private Connection connect(String protocol) {
+        return new Connection(command(protocol, NAMES.get(protocol)));
+    }
+
+    void startWriters() throws IOException, InterruptedException {
+        for (String protocol : WRITERS) {
+            try (Connection connection = connect(protocol)) {
+                Connection.Reply reply = connection.ask("create " + SLOTS);
+                if (!reply.ok()) {
+                    throw new IOException(protocol + ": " + reply.text());
+                }
+            }
+            workers.start(() -> write(protocol));
+            if (!protocol.equals("iscsi")) {
+                workers.start(() -> rename(protocol));
+            }
+        }
+    }
+
+    /** Two clients of each protocol compete for one lock. */
+    void startLockers() {
+        for (String protocol : List.of("smb", "nfs4")) {
+            workers.start(() -> lock(protocol, protocol + "-locker-1"));
+            workers.start(() -> lock(protocol, protocol + "-locker-2"));
+        }
+    }
+
+    /** Whether every writer has had a write acknowledged that it began after that time. */
+    boolean servedSince(long millis) {
+        return WRITERS.stream().allMatch(writer -> lastWriteBegan.getOrDefault(writer, 0L) > millis);
+    }
+
+    /** A block is read before it is overwritten, so a later write cannot hide a lost one. */
+    private void write(String protocol) throws IOException, InterruptedException {
+        try (Connection connection = connect(protocol)) {
+            int slot = 0;
+            for (long value = 1; workers.pause(PACE_MILLIS); value++) {
+                if (!read(connection, protocol, slot)) {
+                    continue;
+                }
+                long begin = System.currentTimeMillis();
+                boolean ok = connection.ask("write " + slot + " " + value).ok();
+                history.add(begin, protocol, "write", Integer.toString(slot), Long.toString(value), ok);
+                if (ok) {
+                    lastWriteBegan.put(protocol, begin);
+                    read(connection, protocol, Math.floorMod(slot - (int) (value % 8), SLOTS));
+                }
+                slot = (slot + 1) % SLOTS;
+            }
+        }
+    }
+
+    private boolean read(Connection connection, String protocol, int slot) throws IOException, InterruptedException {
+        long begin = System.currentTimeMillis();
+        Connection.Reply reply = connection.ask("read " + slot);
+        history.add(begin, protocol, "read", Integer.toString(slot), reply.text(), reply.ok());
+        return reply.ok();
+    }
+
+    private void rename(String protocol) throws IOException, InterruptedException {
+        try (Connection connection = connect(protocol)) {
+            for (long next = 1; workers.pause(2 * PACE_MILLIS); next++) {
+                Connection.Reply names = list(connection, protocol);
+                if (names.ok() && names.text().matches("\\d+")) {
+                    long begin = System.currentTimeMillis();
+                    boolean ok = connection
+                            .ask("rename " + names.text() + " " + next)
+                            .ok();
+                    history.add(begin, protocol, "rename", "name", Long.toString(next), ok);
+                }
+            }
+        }
+    }
+
+    private Connection.Reply list(Connection connection, String protocol) throws IOException, InterruptedException {
+        long begin = System.currentTimeMillis();
+        Connection.Reply reply = connection.ask("list");
+        history.add(begin, protocol, "read", "name", reply.text(), reply.ok());
+        return reply;
+    }
+
+    private void lock(String protocol, String client) throws IOException, InterruptedException {
+        try (Connection connection = connect(protocol)) {
+            while (workers.pause(ThreadLocalRandom.current().nextLong(100, 900))) {
+                long asked = System.currentTimeMillis();
+                Connection.Reply reply = connection.ask("lock");
+                history.add(asked, client, "lock", protocol, reply.text(), reply.ok());
+                if (reply.ok()) {
+                    long granted = System.currentTimeMillis();
+                    Thread.sleep(300);
+                    long released = System.currentTimeMillis();
+                    history.add(new Event(
+                            granted,
+                            released,
+                            client,
+                            "hold",
+                            protocol,
+                            "",
+                            connection.ask("unlock").ok()));
+                }
+            }
+        }
+    }
+
+    /** Stops the clients, and reads everything once more. Returns whether all of it could be read. */
+    boolean readBack() throws IOException, InterruptedException {
+        workers.close();
+        for (String protocol : WRITERS) {
+            try (Connection connection = connect(protocol)) {
+                int failures = 0;
+                for (int slot = protocol.equals("iscsi") ? 0 : -1; slot < SLOTS; ) {
+                    if (slot < 0 ? list(connection, protocol).ok() : read(connection, protocol, slot)) {
+                        slot++;
+                    } else if (++failures > 10) {
+                        return false;
+                    }
+                }
+            }
+        }
+        return true;
+    }
+
+    @Override
+    public void close() throws IOException {
+        boolean probed = prober.isAlive();
+        prober.destroy();
+        workers.close();
+        if (!probed) {
+            throw new IOException("the client that asks for the failover address has exited");
+        }
+    }
+}

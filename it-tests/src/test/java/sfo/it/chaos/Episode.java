@@ -1,0 +1,74 @@
+package sfo.it.chaos;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Random;
+import java.util.SplittableRandom;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Overlapping faults that begin in a ready group, and are then all repaired.
+ *
+ * @param brief whether the repair follows at once, during the product's reaction
+ * @param repairs the order in which the appliances are repaired, and the pause before each
+ */
+record Episode(int number, List<Injection> injections, boolean brief, List<Repair> repairs) {
+    enum Role {
+        ACTIVE,
+        STANDBY,
+        WITNESS
+    }
+
+    /** @param variant selects the server, or the size of a clock step */
+    record Injection(Fault fault, Role role, int variant, long thenPauseMillis) {
+        String name() {
+            return (fault + ":" + role).toLowerCase(Locale.ROOT).replace('_', '-');
+        }
+    }
+
+    record Repair(Role role, long afterMillis) {}
+
+    /** The same seed and number always give the same episode. */
+    static Episode of(long seed, int number) {
+        Random random = new Random(new SplittableRandom(seed * 1_000_003 + number).nextLong());
+        List<Fault> faults = Stream.of(Fault.values())
+                .flatMap(fault -> Collections.nCopies(fault.weight, fault).stream())
+                .toList();
+        List<Injection> injections = new ArrayList<>();
+        for (int left = List.of(1, 1, 2, 2, 3).get(random.nextInt(5)); left > 0; left--) {
+            Fault fault = faults.get(random.nextInt(faults.size()));
+            List<Role> roles = switch (fault.scope) {
+                case ACTIVE -> List.of(Role.ACTIVE);
+                case MEMBER -> List.of(Role.ACTIVE, Role.ACTIVE, Role.STANDBY);
+                case ANY -> List.of(Role.ACTIVE, Role.ACTIVE, Role.ACTIVE, Role.STANDBY, Role.STANDBY, Role.WITNESS);
+            };
+            long pause = random.nextInt(fault == Fault.MOVE || random.nextBoolean() ? 2_000 : 8_000);
+            injections.add(new Injection(fault, roles.get(random.nextInt(roles.size())), random.nextInt(6), pause));
+        }
+        List<Role> order = new ArrayList<>(List.of(Role.values()));
+        Collections.shuffle(order, random);
+        List<Repair> repairs = order.stream()
+                .map(role -> new Repair(role, random.nextInt(2_000)))
+                .toList();
+        return new Episode(number, injections, random.nextInt(3) == 0, repairs);
+    }
+
+    /** Whether the manual promises service: for one fault, or for several of one appliance that does not serve. */
+    boolean promisesService() {
+        List<Injection> harmful = injections.stream()
+                .filter(one -> one.fault() != Fault.CLOCK_STEP)
+                .toList();
+        if (harmful.size() == 1 && harmful.get(0).role() == Role.ACTIVE) {
+            return harmful.get(0).fault().promise != Fault.Promise.NONE;
+        }
+        return Stream.of(Role.STANDBY, Role.WITNESS)
+                .anyMatch(role -> harmful.stream().allMatch(one -> one.role() == role));
+    }
+
+    String name() {
+        return injections.stream().map(Injection::name).collect(Collectors.joining(" + ")) + (brief ? " (brief)" : "");
+    }
+}

@@ -1,0 +1,56 @@
+package sfo.it.chaos;
+
+/** What a schedule can do to an appliance. */
+enum Fault {
+    POWER_CUT(Scope.ANY, Promise.SERVED, 4),
+    FREEZE(Scope.ANY, Promise.SERVED, 2),
+    AGENT_KILLED(Scope.ANY, Promise.SERVED, 2),
+    AGENT_HUNG(Scope.ANY, Promise.SERVED, 1),
+    CLOCK_STEP(Scope.ANY, Promise.SERVED, 1),
+    SYSTEM_DISK_FULL(Scope.ANY, Promise.SERVED, 1),
+    ISOLATED(Scope.ANY, Promise.SERVED, 1),
+    CUT_FROM_VOTERS(Scope.ANY, Promise.SERVED, 1),
+    CUT_FROM_PEER(Scope.MEMBER, Promise.SERVED, 1),
+    NO_CARRIER(Scope.MEMBER, Promise.SERVED, 1),
+    FRONT_BLOCKED(Scope.MEMBER, Promise.SERVED, 1),
+    FRONT_CANNOT_SEND(Scope.MEMBER, Promise.NONE, 1),
+    FRONT_CANNOT_RECEIVE(Scope.MEMBER, Promise.SERVED, 1),
+    STORAGE_BLOCKED(Scope.MEMBER, Promise.SERVED, 1),
+    STORAGE_CANNOT_SEND(Scope.MEMBER, Promise.SERVED, 1),
+    DISK_DEAD(Scope.MEMBER, Promise.SERVED, 1),
+    DISK_FAILS_WRITES(Scope.MEMBER, Promise.SERVED, 1),
+    DISK_HUNG(Scope.MEMBER, Promise.SERVED, 1),
+    STORAGE_DAEMON_KILLED(Scope.MEMBER, Promise.REPAIRED, 1),
+    STORAGE_DAEMON_HUNG(Scope.MEMBER, Promise.REPAIRED, 1),
+    FUSE_DAEMON_KILLED(Scope.ACTIVE, Promise.REPAIRED, 1),
+    SERVER_KILLED(Scope.ACTIVE, Promise.REPAIRED, 1),
+    SERVER_HUNG(Scope.ACTIVE, Promise.REPAIRED, 1),
+    VOLUME_FULL(Scope.ACTIVE, Promise.NONE, 1),
+    MOVE(Scope.ACTIVE, Promise.SERVED, 3);
+
+    /** The appliances that can have the fault. */
+    enum Scope {
+        ACTIVE,
+        MEMBER,
+        ANY
+    }
+
+    /** What the manual says about this fault alone. */
+    enum Promise {
+        SERVED,
+        /** Served, up to three times in five minutes. */
+        REPAIRED,
+        NONE
+    }
+
+    final Scope scope;
+    final Promise promise;
+    /** Its relative frequency in a schedule. */
+    final int weight;
+
+    Fault(Scope scope, Promise promise, int weight) {
+        this.scope = scope;
+        this.promise = promise;
+        this.weight = weight;
+    }
+}
