@@ -3,7 +3,6 @@ package sfo.ops.volume.drbd;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -76,9 +75,6 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     private final ScheduledFuture<?> ticking;
     /** Resources of which the kernel has told since they were looked at. */
     private final Set<String> told = ConcurrentHashMap.newKeySet();
-
-    /** What the listeners were last told of, by volume. Only the watcher touches it. */
-    private final Map<String, List<?>> announced = new HashMap<>();
 
     /** Only the watcher touches it. */
     private @Nullable Process events;
@@ -301,31 +297,34 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
      * @param told whether the kernel may have changed it since
      */
     private void look(String name, DrbdVolume side, Predicate<MirrorRecord> told) {
-        try {
-            boolean changed = false;
-            synchronized (side) {
+        synchronized (side) {
+            try {
                 Optional<MirrorRecord> record = side.file.record();
                 if (record.isEmpty()) {
                     return;
                 }
-                if (told.test(record.get())
-                        || !record.equals(side.looked)
-                        || isOverdue(side, record.get().volume())) {
-                    MirrorState is = new DrbdObserver(side).examine(Call.within(LOOK));
-                    side.looked = side.file.record();
-                    List<?> summary = List.of(is.role(), is.sync(), is.link(), is.hold(), is.copies(), is.detail());
-                    changed = !summary.equals(announced.put(name, summary));
-                } else if (record.get().sync() == Sync.REPLICATING) {
-                    side.file.alive(RecordStamps.now());
+                if (!told.test(record.get())
+                        && record.equals(side.looked)
+                        && !isOverdue(side, record.get().volume())) {
+                    if (record.get().sync() == Sync.REPLICATING) {
+                        side.file.alive(RecordStamps.now());
+                    }
+                    return;
                 }
+                MirrorState is = new DrbdObserver(side).examine(Call.within(LOOK));
+                side.looked = side.file.record();
+                if (!side.announce(List.of(is.role(), is.sync(), is.link(), is.hold(), is.copies(), is.detail()))) {
+                    return;
+                }
+            } catch (HostException | RuntimeException e) {
+                if (!side.onInspectionFailed()) {
+                    return;
+                }
+                LOG.warn("Cannot inspect {}; trying again every second: {}", name, e.getMessage());
             }
-            if (changed) {
-                String[] names = name.split("/", 2);
-                listeners.forEach(listener -> listener.accept(names[0], names[1]));
-            }
-        } catch (HostException | RuntimeException e) {
-            LOG.debug("Cannot inspect {}: {}", name, e.getMessage());
         }
+        String[] names = name.split("/", 2);
+        listeners.forEach(listener -> listener.accept(names[0], names[1]));
     }
 
     /** Whether something has changed of which the kernel tells nothing. */
@@ -348,6 +347,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
             try {
                 return SplitBrainCopy.listed(new DrbdObserver(side).examine(call), data.resolve(group));
             } catch (HostException e) {
+                side.onInspectionFailed();
                 MirrorRecord is = record.get();
                 return new MirrorState(
                         group,

@@ -59,6 +59,9 @@ final class DrbdVolume {
     /** Whether this agent's last connection attempt carries {@code --discard-my-data}. */
     private boolean discarding;
 
+    /** The summary of the state that was last reported; empty after an inspection has failed. */
+    private List<?> announced = List.of(Sync.NEW);
+
     private long attachedAt = System.nanoTime();
 
     DrbdVolume(Exec exec, RecordFile file, DiskIdFile identity, Optional<DrbdFiles> files) {
@@ -71,6 +74,19 @@ final class DrbdVolume {
                 new MarkerFile(file.sibling("discardable"), "No client knows of the writes that only this disk has.");
         keeping = new MarkerFile(file.sibling("keep"), "The creation of this volume from existing data is unfinished.");
         uninitialized = new MarkerFile(file.sibling("uninitialized"), "DRBD's metadata has yet to be written.");
+    }
+
+    /** Returns whether the summary differs from the last one. */
+    boolean announce(List<?> summary) {
+        boolean changed = !summary.equals(announced);
+        announced = summary;
+        return changed;
+    }
+
+    /** The kernel does not repeat an event, so the next tick must inspect again. Returns whether the failure is new. */
+    boolean onInspectionFailed() {
+        looked = Optional.empty();
+        return announce(List.of());
     }
 
     DrbdFiles files() throws HostException {

@@ -1,0 +1,109 @@
+package sfo.ops.volume.drbd;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Volume;
+
+/** The agent reads a mirror's state only when it is notified. The kernel's answers are scripted. */
+class DrbdWatchTest {
+    private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final Volume VOLUME = new Volume(
+            "tank",
+            60 << 20,
+            Volume.FileSystem.EXT4,
+            Volume.Mode.SYNCHRONOUS,
+            Volume.LinkLoss.SOLO,
+            7900,
+            Map.of("a", "drbd:r0", "b", "drbd:r0"));
+    private static final String STATUS = """
+            exists resource name:r0 role:Secondary suspended:no
+            exists connection name:r0 conn-name:peer connection:Connected role:Primary
+            exists device name:r0 volume:0 minor:0 disk:%s size:65496
+            exists peer-device name:r0 conn-name:peer volume:0 replication:Established peer-disk:UpToDate
+            """;
+
+    @TempDir
+    Path folder;
+
+    private final AtomicInteger failures = new AtomicInteger();
+    private volatile boolean failing;
+    private volatile String disk = "UpToDate";
+    /** What the agent believes. */
+    private volatile Sync known = Sync.NEW;
+
+    private DrbdMirror mirror;
+    private Path events;
+
+    @BeforeEach
+    void start() throws Exception {
+        events = Files.createFile(folder.resolve("events"));
+        mirror = new DrbdMirror(folder, "a", new Exec(this::script));
+        mirror.watch((group, volume) -> read());
+        mirror.side("g1", "tank").file.save(MirrorRecord.fresh("g1", VOLUME));
+        await().atMost(LIMIT).until(() -> known == Sync.REPLICATING);
+    }
+
+    @AfterEach
+    void stop() {
+        mirror.close();
+    }
+
+    private List<String> script(List<String> argv) {
+        if (argv.equals(List.of("drbdsetup", "events2"))) {
+            return List.of("tail", "-n", "+1", "-f", events.toString());
+        }
+        if (failing) {
+            failures.incrementAndGet();
+            return List.of("/nowhere/drbdsetup");
+        }
+        return List.of("printf", STATUS, disk);
+    }
+
+    private void read() {
+        try {
+            known = mirror.state("g1", VOLUME, Call.within(LIMIT)).sync();
+        } catch (HostException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    @Test
+    void anEventIsNotLostIfItsInspectionFails() throws Exception {
+        failing = true;
+        disk = "Outdated";
+        Files.writeString(events, "change device name:r0 volume:0 minor:0 disk:Outdated\n", StandardOpenOption.APPEND);
+        await().atMost(LIMIT).until(() -> failures.get() > 0);
+        failing = false;
+
+        await().atMost(LIMIT).untilAsserted(() -> assertThat(known).isEqualTo(Sync.OUTDATED));
+    }
+
+    @Test
+    void aFailedReadIsCorrectedWithoutAnEvent() {
+        synchronized (mirror.side("g1", "tank")) {
+            failing = true;
+            read();
+            assertThat(known).isEqualTo(Sync.FAILED);
+            failing = false;
+        }
+
+        await().atMost(LIMIT).untilAsserted(() -> assertThat(known).isEqualTo(Sync.REPLICATING));
+    }
+}
