@@ -24,10 +24,19 @@ public final class ServedGroup implements AutoCloseable {
 
     /** @param appliances the members, and {@code w} for a witness */
     public ServedGroup(String... appliances) throws IOException {
-        this.appliances = List.of(appliances);
-        lab = NamespaceLab.of(this.appliances);
+        this(NamespaceLab.of(List.of(appliances)), appliances);
+    }
+
+    private ServedGroup(NamespaceLab lab, String[] appliances) {
+        this(lab, lab, List.of(appliances));
+    }
+
+    /** @param agents the lab that runs the agents, on the network of {@code lab} */
+    public ServedGroup(NamespaceLab lab, Lab agents, List<String> appliances) {
+        this.appliances = appliances;
+        this.lab = lab;
         lab.closeAtExit();
-        sfo = new Sfo(lab);
+        sfo = new Sfo(agents);
     }
 
     /** Before {@link #serve}: a and b get fence devices that only record their state. */

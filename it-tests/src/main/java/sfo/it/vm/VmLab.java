@@ -10,13 +10,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
@@ -30,14 +31,15 @@ import sfo.ops.exec.Exec;
 
 /**
  * A lab whose appliances are whole machines: each has a Linux of its own, which runs as a process of this one (user-mode
- * Linux) at nearly its speed, with the real machine's own root, read-only below a layer in memory, two disks, two NICs.
+ * Linux) at nearly its speed, with the real machine's own root, read-only below a layer in memory, two disks, three NICs.
  * Switches, clients, keys and settings are those of a lab in namespaces. A power cut is the death of that process; what it
  * wrote to a disk is there afterwards, what its kernel had in memory is not.
  */
-final class VmLab implements Lab {
+public final class VmLab implements Lab {
     /** The resource that both appliances have, on their second disk. */
     static final String RESOURCE = "r0";
 
+    private static final int NICS = 3;
     private static final String WELL = "ended-well";
     private static final Duration PACE = Duration.ofMillis(500);
     private static final Duration BOOT = Duration.ofMinutes(2);
@@ -71,7 +73,7 @@ final class VmLab implements Lab {
     private final List<String> agents;
     private final NamespaceLab lab;
     private final @Nullable Path zfs;
-    private final Map<String, Process> machines = new HashMap<>();
+    private final Map<String, Process> machines = new ConcurrentHashMap<>();
 
     private VmLab(List<String> all, List<String> agents, NamespaceLab lab, @Nullable Path zfs) {
         this.agents = agents;
@@ -86,7 +88,8 @@ final class VmLab implements Lab {
      * @param mebibytes of the second disk of each
      * @param zfs what bin/kernel-zfs left, for all of them
      */
-    static VmLab make(List<String> all, List<String> agents, int mebibytes, @Nullable Path zfs) throws IOException {
+    public static VmLab make(List<String> all, List<String> agents, int mebibytes, @Nullable Path zfs)
+            throws IOException {
         VmLab made = new VmLab(all, agents, NamespaceLab.of(agents), zfs);
         try {
             made.prepare(mebibytes);
@@ -100,7 +103,9 @@ final class VmLab implements Lab {
     private void prepare(int mebibytes) throws IOException {
         Path first = Files.writeString(folder().resolve("appliance.sh"), resource("appliance.sh"));
         need("chmod", "755", first.toString());
-        StringBuilder cables = new StringBuilder();
+        // The third network carries only the testbed's commands, so they arrive during any partition.
+        StringBuilder cables =
+                new StringBuilder("link add br2 up type bridge forward_delay 0\naddr add 10.79.0.254/24 dev br2\n");
         for (String appliance : all) {
             Path home = home(appliance);
             Files.createDirectories(home.resolve("memory"));
@@ -108,10 +113,11 @@ final class VmLab implements Lab {
             need("truncate", "-s", "4G", home.resolve("own.disk").toString());
             need("mkfs.ext4", "-q", home.resolve("own.disk").toString());
             need("truncate", "-s", mebibytes + "M", home.resolve("shared.disk").toString());
-            for (int nic = 0; nic < 2; nic++) {
+            for (int nic = 0; nic < NICS; nic++) {
                 String port = "p" + nic + appliance;
                 cables.append("tuntap add dev " + port + " mode tap\nlink set " + port + " master br" + nic + "\n");
             }
+            cables.append("link set p2" + appliance + " up\n");
             background(
                     folder().resolve("machines.log"),
                     "socat",
@@ -123,12 +129,16 @@ final class VmLab implements Lab {
         exec(lab.atSwitch(List.of("ip", "-batch", "-")), cables.toString(), Duration.ofSeconds(20));
     }
 
+    public NamespaceLab network() {
+        return lab;
+    }
+
     List<String> agents() {
         return agents;
     }
 
     /** Replaces text in these appliances' settings. */
-    void configure(String was, String is, List<String> appliances) throws IOException {
+    public void configure(String was, String is, List<String> appliances) throws IOException {
         for (String appliance : appliances) {
             Path settings = home(appliance).resolve("sfo.conf");
             Files.writeString(settings, Files.readString(settings).replace(was, is));
@@ -171,7 +181,7 @@ final class VmLab implements Lab {
     }
 
     private String address(String appliance, int port) {
-        return "10.77.0." + number(appliance) + ":" + port;
+        return "10.79.0." + number(appliance) + ":" + port;
     }
 
     private Path home(String appliance) {
@@ -222,7 +232,7 @@ final class VmLab implements Lab {
     }
 
     /** The same of one in which every command has to end well. */
-    String must(String appliance, String script) throws IOException {
+    public String must(String appliance, String script) throws IOException {
         String said = typed(appliance, "set -e\n" + script + "\necho " + WELL).strip();
         if (!said.endsWith(WELL)) {
             throw new IOException("on " + appliance + ":\n" + script.indent(4) + "failed: " + said
@@ -302,7 +312,7 @@ final class VmLab implements Lab {
     }
 
     /** Returns when they can be typed to. */
-    void boot(List<String> appliances) throws IOException {
+    public void boot(List<String> appliances) throws IOException {
         for (String appliance : appliances) {
             Path console = console(appliance);
             Files.deleteIfExists(console);
@@ -349,7 +359,7 @@ final class VmLab implements Lab {
         argv.addAll(List.of("uml_dir=" + home, "umid=machine"));
         argv.add("ubd0=" + home.resolve("own.disk"));
         argv.add("ubd1=" + home.resolve("shared.disk"));
-        for (int nic = 0; nic < 2; nic++) {
+        for (int nic = 0; nic < NICS; nic++) {
             argv.add(String.format(
                     "eth%d=tuntap,p%d%s,02:5f:00:00:%02x:%02x", nic, nic, appliance, nic, number(appliance)));
         }
@@ -386,6 +396,18 @@ final class VmLab implements Lab {
         }
     }
 
+    /** Stops or continues a whole machine. */
+    public void signal(String appliance, String signal) throws IOException {
+        Process nsenter = Objects.requireNonNull(machines.get(appliance));
+        for (ProcessHandle first : nsenter.children().toList()) {
+            need("kill", signal, Long.toString(first.pid()));
+        }
+        if (signal.equals("-CONT")) {
+            // nsenter has stopped itself with its child.
+            need("kill", signal, Long.toString(nsenter.pid()));
+        }
+    }
+
     /** That of the storage network: agents still hear one another by the other one. */
     void cable(String appliance, boolean plugged) throws IOException {
         List<String> argv = List.of("ip", "link", "set", "p1" + appliance, plugged ? "up" : "down");
@@ -394,9 +416,13 @@ final class VmLab implements Lab {
 
     @Override
     public void startAgent(String appliance) throws IOException {
+        typed(appliance, agentCommand(appliance));
+    }
+
+    /** Starts the agent in a session of its own, so that it outlives the shell. */
+    public String agentCommand(String appliance) {
         String argv = String.join(" ", lab.agent(appliance));
-        // it is in a session of its own before the shell that was typed to ends, and is ended with what it began
-        typed(appliance, "setsid sh -c 'MALLOC_ARENA_MAX=2 " + argv + " &' </dev/null >>/run/home/agent.log 2>&1");
+        return "setsid sh -c 'MALLOC_ARENA_MAX=2 " + argv + " &' </dev/null >>/run/home/agent.log 2>&1";
     }
 
     @Override
@@ -407,6 +433,9 @@ final class VmLab implements Lab {
     /** Whether its machine does: to ask for more would take it time. */
     @Override
     public boolean agentRuns(String appliance) {
+        if (appliance.equals(NamespaceLab.WITNESS)) {
+            return lab.agentRuns(appliance);
+        }
         Process machine = machines.get(appliance);
         return machine != null && machine.isAlive();
     }
@@ -414,8 +443,13 @@ final class VmLab implements Lab {
     /** The client runs on the real machine: it is no part of what is tried. */
     @Override
     public Exec.Output sfo(String appliance, Duration limit, List<String> words) throws IOException {
-        List<String> argv = new ArrayList<>(
-                List.of("agent/bin/sfo", "--socket", socket(appliance).toString()));
+        if (appliance.equals(NamespaceLab.WITNESS)) {
+            return lab.sfo(appliance, limit, words);
+        }
+        String launcher =
+                classes().resolve("../../../agent/bin/sfo").normalize().toString();
+        List<String> argv =
+                new ArrayList<>(List.of(launcher, "--socket", socket(appliance).toString()));
         argv.addAll(words);
         try {
             return exec.run(Call.within(limit), argv, "");
@@ -426,7 +460,7 @@ final class VmLab implements Lab {
 
     @Override
     public Path socket(String appliance) {
-        return folder().resolve(appliance + ".sock");
+        return appliance.equals(NamespaceLab.WITNESS) ? lab.socket(appliance) : folder().resolve(appliance + ".sock");
     }
 
     @Override

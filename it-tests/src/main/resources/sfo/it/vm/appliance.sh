@@ -47,7 +47,7 @@ fi
 ip link set lo up
 # the first namespace of a boot leaves a mount behind, which is none of the agent's
 ip netns add first && ip netns del first
-for nic in 0 1; do
+for nic in 0 1 2; do
     ip addr add "10.7$((nic + 7)).0.$number/24" dev "eth$nic"
     ip link set "eth$nic" up
 done

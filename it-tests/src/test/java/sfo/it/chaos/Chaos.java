@@ -5,17 +5,20 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Locale;
 import java.util.Optional;
 import sfo.it.release.Release;
+import sfo.protocol.model.Engine;
 import sfo.testing.Released;
 
 /** The main class of {@code it-tests/bin/chaos}, which has checked the arguments. */
 public final class Chaos {
     private Chaos() {}
 
-    /** @param args the minutes, the seed, the first episode and the last; episode 0 is the upgrade from 0.1.0 */
+    /** @param args the minutes, the seed, the first episode, the last, and the engine; episode 0 is the upgrade from 0.1.0 */
     public static void main(String[] args) throws Exception {
         Checker checker = run(
+                Engine.valueOf(args[4].toUpperCase(Locale.ROOT)),
                 Duration.ofMinutes(Long.parseLong(args[0])),
                 Long.parseLong(args[1]),
                 Integer.parseInt(args[2]),
@@ -23,11 +26,11 @@ public final class Chaos {
         System.exit(checker.violations().isEmpty() ? 0 : 1);
     }
 
-    static Checker run(Duration time, long seed, int first, int last) throws Exception {
-        Path directory = Files.createDirectories(Path.of("target", "chaos", seed + "-" + first));
+    static Checker run(Engine engine, Duration time, long seed, int first, int last) throws Exception {
+        Path directory = Files.createDirectories(Path.of("target", "chaos", engine.word() + "-" + seed + "-" + first));
         Optional<Path> release =
                 first == 0 ? Optional.of(Release.build(Released.V0_1_0).launcher()) : Optional.empty();
-        try (ChaosSite site = new ChaosSite()) {
+        try (ChaosSite site = new ChaosSite(engine)) {
             site.serve(release);
             try (Run run = new Run(site, directory)) {
                 long begin = System.nanoTime();
@@ -36,7 +39,7 @@ public final class Chaos {
                 for (int number = Math.max(1, first);
                         ready && number <= last && System.nanoTime() - begin < time.toNanos();
                         number++) {
-                    Episode episode = Episode.of(seed, number);
+                    Episode episode = Episode.of(engine, seed, number);
                     System.out.printf(
                             "%s  episode %d: %s%n",
                             Instant.now().truncatedTo(ChronoUnit.SECONDS), number, episode.name());
@@ -47,7 +50,9 @@ public final class Chaos {
                 Report.print(checker, Duration.ofNanos(System.nanoTime() - begin));
                 System.out.printf(
                         "The history, the capture and the logs are in %s. To replay:%n", directory.toAbsolutePath());
-                System.out.printf("  it-tests/bin/chaos --seed %d --episodes %d-%d%n", seed, first, played);
+                System.out.printf(
+                        "  it-tests/bin/chaos --engine %s --seed %d --episodes %d-%d%n",
+                        engine.word(), seed, first, played);
                 return checker;
             }
         }

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import sfo.agent.lab.Lab;
 import sfo.it.harness.Labs;
 import sfo.it.harness.WallClock;
+import sfo.protocol.model.Engine;
 import sfo.testing.LongTest;
 
 @LongTest
@@ -26,7 +27,7 @@ class ChaosIT {
 
     @Test
     void survivesAFewEpisodes() throws Exception {
-        Checker checker = Chaos.run(Duration.ofMinutes(10), 1, 1, 3);
+        Checker checker = Chaos.run(Engine.BUILTIN, Duration.ofMinutes(10), 1, 1, 3);
 
         assertThat(checker.violations()).isEmpty();
         assertThat(checker.all("episode")).hasSize(3).allMatch(Event::ok);
@@ -38,7 +39,7 @@ class ChaosIT {
     /** The negative controls: each is something that the product must never do, done behind its back. */
     @Test
     void everyCheckFailsOnASabotagedSite(@TempDir Path directory) throws Exception {
-        try (ChaosSite site = new ChaosSite()) {
+        try (ChaosSite site = new ChaosSite(Engine.BUILTIN)) {
             site.serve(Optional.empty());
             try (Run run = new Run(site, directory)) {
                 assertThat(run.prepare()).isTrue();

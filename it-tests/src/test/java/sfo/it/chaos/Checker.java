@@ -72,7 +72,7 @@ final class Checker {
         for (NavigableSet<Long> times : acknowledged.values()) {
             long last = Objects.requireNonNullElse(times.floor(during.begin()), during.begin());
             for (long time : times.tailSet(last, false)) {
-                if (last > during.end()) {
+                if (time > during.end()) {
                     break;
                 }
                 longest = Math.max(longest, time - last);

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import sfo.protocol.model.Engine;
 
 /** Each check fails on a wrong history, and passes on the nearest correct one. */
 class CheckerTest {
@@ -136,10 +137,12 @@ class CheckerTest {
 
     @Test
     void aSeedGivesTheSameEpisodesAndTheyReachEveryFault() {
-        assertThat(Episode.of(7, 3)).isEqualTo(Episode.of(7, 3)).isNotEqualTo(Episode.of(8, 3));
+        assertThat(Episode.of(Engine.BUILTIN, 7, 3))
+                .isEqualTo(Episode.of(Engine.BUILTIN, 7, 3))
+                .isNotEqualTo(Episode.of(Engine.BUILTIN, 8, 3));
         assertThat(IntStream.range(1, 200)
                         .boxed()
-                        .flatMap(number -> Episode.of(7, number).injections().stream())
+                        .flatMap(number -> Episode.of(Engine.BUILTIN, 7, number).injections().stream())
                         .map(Episode.Injection::fault))
                 .contains(Fault.values());
     }

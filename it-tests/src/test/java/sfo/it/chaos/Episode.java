@@ -8,6 +8,7 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import sfo.protocol.model.Engine;
 
 /**
  * Overlapping faults that begin in a ready group, and are then all repaired.
@@ -32,9 +33,10 @@ record Episode(int number, List<Injection> injections, boolean brief, List<Repai
     record Repair(Role role, long afterMillis) {}
 
     /** The same seed and number always give the same episode. */
-    static Episode of(long seed, int number) {
+    static Episode of(Engine engine, long seed, int number) {
         Random random = new Random(new SplittableRandom(seed * 1_000_003 + number).nextLong());
         List<Fault> faults = Stream.of(Fault.values())
+                .filter(fault -> fault.appliesTo(engine))
                 .flatMap(fault -> Collections.nCopies(fault.weight, fault).stream())
                 .toList();
         List<Injection> injections = new ArrayList<>();

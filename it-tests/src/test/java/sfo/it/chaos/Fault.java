@@ -1,5 +1,8 @@
 package sfo.it.chaos;
 
+import java.util.EnumSet;
+import sfo.protocol.model.Engine;
+
 /** What a schedule can do to an appliance. */
 enum Fault {
     POWER_CUT(Scope.ANY, Promise.SERVED, 4),
@@ -52,5 +55,12 @@ enum Fault {
         this.scope = scope;
         this.promise = promise;
         this.weight = weight;
+    }
+
+    /** DRBD has no daemons, and the NICs of user-mode Linux never lose their carrier. */
+    boolean appliesTo(Engine engine) {
+        return engine == Engine.BUILTIN
+                || !EnumSet.of(STORAGE_DAEMON_KILLED, STORAGE_DAEMON_HUNG, FUSE_DAEMON_KILLED, NO_CARRIER)
+                        .contains(this);
     }
 }

@@ -14,6 +14,7 @@ import sfo.agent.control.client.ControlSocket;
 import sfo.agent.lab.Lab;
 import sfo.agent.lab.Sfo;
 import sfo.it.bench.ServedGroup;
+import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.protocol.json.Json;
 
@@ -75,7 +76,7 @@ final class Operator implements AutoCloseable {
     }
 
     private JsonNode ask(String member, Duration limit, String command) throws IOException {
-        String output = ControlSocket.ask(site.lab.socket(member), limit, List.of((command + " --json").split(" ")))
+        String output = ControlSocket.ask(site.agents.socket(member), limit, List.of((command + " --json").split(" ")))
                 .out();
         JsonNode reply = Json.MAPPER.readTree(output);
         return reply.has("body") ? reply.get("body") : reply;
@@ -93,7 +94,7 @@ final class Operator implements AutoCloseable {
     private void type(String member, String command) {
         long begin = System.currentTimeMillis();
         Exec.Output output =
-                ControlSocket.ask(site.lab.socket(member), ServedGroup.LIMIT, List.of((command + " -y").split(" ")));
+                ControlSocket.ask(site.agents.socket(member), ServedGroup.LIMIT, List.of((command + " -y").split(" ")));
         history.add(begin, member, "command", "exit " + output.exit(), command, output.ok());
         if (!output.ok()) {
             history.add(begin, member, "output", "", output.out() + output.err(), false);
@@ -101,7 +102,8 @@ final class Operator implements AutoCloseable {
     }
 
     /** Returns the active member once the clients are served and the standby could take over, or nothing at the limit. */
-    Optional<String> awaitReady(Clients clients, Duration limit) throws IOException, InterruptedException {
+    Optional<String> awaitReady(Clients clients, Duration limit)
+            throws IOException, HostException, InterruptedException {
         long begin = System.currentTimeMillis();
         long nextAdvice = begin + PATIENCE_MILLIS;
         String state = "";
@@ -109,7 +111,7 @@ final class Operator implements AutoCloseable {
             long asked = System.currentTimeMillis();
             Thread.sleep(1_000);
             for (String appliance : ChaosSite.APPLIANCES) {
-                site.restartExitedAgent(appliance);
+                site.restart(appliance);
             }
             Map<String, JsonNode> statuses = new TreeMap<>(Map.of("a", status("a"), "b", status("b")));
             state = "a: " + summary(statuses.get("a")) + "; b: " + summary(statuses.get("b"));
@@ -117,7 +119,7 @@ final class Operator implements AutoCloseable {
                 if (!serves(statuses.get(member))) {
                     continue;
                 }
-                site.group.sh(member, "rm -f " + ChaosSite.VOLUME + "/filler >/dev/null 2>&1 &");
+                site.machine(member).start("rm -f " + ChaosSite.VOLUME + "/filler*");
                 if (statuses.values().stream().anyMatch(one -> codes(one).contains("AUTO-FAILOVER-STOPPED"))) {
                     type(member, "group set demo --auto-failover on");
                 } else if (statuses.values().stream().allMatch(Operator::isHealthy)

@@ -44,10 +44,11 @@ final class Run implements AutoCloseable {
         clients = new Clients(site.lab, history);
         clients.startWriters();
         operator = new Operator(site, history);
+        site.connectFences(history);
     }
 
     /** Upgrades the appliances in the manual's order: the active one last. */
-    boolean upgrade(long seed) throws IOException, InterruptedException {
+    boolean upgrade(long seed) throws IOException, HostException, InterruptedException {
         long begin = System.currentTimeMillis();
         for (String appliance : seed % 2 == 0 ? List.of("b", "w", "a") : List.of("w", "b", "a")) {
             site.upgrade(appliance);
@@ -60,7 +61,7 @@ final class Run implements AutoCloseable {
     }
 
     /** Turns on what version 0.1.0 lacks. NFSv4 clients that have died prolong each grace period to the lease. */
-    boolean prepare() throws IOException, InterruptedException {
+    boolean prepare() throws IOException, HostException, InterruptedException {
         site.group.must(active, "group set demo --nfs-lease 10 -y");
         site.group.awaitVote(active, Operator.peerOf(active));
         // The former lease applies to the next start too, so the NFSv4 clients begin after a move.
@@ -130,7 +131,7 @@ final class Run implements AutoCloseable {
         }
     }
 
-    boolean recover(Duration limit) throws IOException, InterruptedException {
+    boolean recover(Duration limit) throws IOException, HostException, InterruptedException {
         Optional<String> serving = operator.awaitReady(clients, limit);
         active = serving.orElse(active);
         return serving.isPresent();
