@@ -51,10 +51,15 @@ class ChaosIT {
                         active,
                         "cd " + ChaosSite.VOLUME
                                 + "/data/smb; for i in $(seq 150); do cp -p lock new; mv new lock; sleep 0.1; done");
-                site.group.sh(
-                        standby,
-                        "ip address add " + Lab.ADDRESS + "/32 dev eth0; sleep 1; ip address del " + Lab.ADDRESS
-                                + "/32 dev eth0");
+                // The address gate would silence the address in the standby's own network namespace.
+                site.group.sh(standby, """
+                        ip netns add second
+                        ip link add link eth0 name second netns second type macvlan
+                        ip -n second address add %s/24 dev second
+                        ip -n second link set second up
+                        sleep 2
+                        ip netns del second
+                        """.formatted(Lab.ADDRESS));
                 site.group.sh(
                         active,
                         "cd " + ChaosSite.VOLUME + "/data/smb; dd if=/dev/zero of=data bs=1M count=1 conv=notrunc");
