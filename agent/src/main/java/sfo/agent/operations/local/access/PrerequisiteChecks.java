@@ -44,24 +44,33 @@ public final class PrerequisiteChecks {
     /** Runs {@code change} if every member responds, and none reports a finding with this code for the changed group. */
     public CompletionStage<Answer> unlessFound(
             GroupDefinition after, ReasonCode code, Supplier<CompletionStage<Answer>> change) {
-        return surveyReachable(after).thenCompose(surveys -> {
-            List<Reason> found = Stream.concat(
-                            after.members().stream()
-                                    .filter(member -> surveys.stream()
-                                            .noneMatch(
-                                                    survey -> survey.appliance().equals(member)))
-                                    .map(member -> ReasonCode.MEMBER_SILENT.blocks(
-                                            member + " is not responding", "start the agent on " + member)),
-                            surveys.stream()
-                                    .flatMap(survey -> survey.findings().stream())
-                                    .filter(code::isOf)
-                                    .map(reason -> reason.withWeight(Reason.Weight.BLOCKS)))
-                    .toList();
-            return found.isEmpty()
-                    ? change.get()
-                    : CompletableFuture.completedFuture(
-                            Answer.refused("Not every member is ready for this change. No changes were made.", found));
-        });
+        return reachable(after.members())
+                .thenCompose(running -> access.survey(running, false, Optional.of(after))
+                        .thenCompose(surveys -> {
+                            List<Reason> found = Stream.concat(
+                                            after.members().stream()
+                                                    .filter(member -> surveys.stream()
+                                                            .noneMatch(survey -> survey.appliance()
+                                                                    .equals(member)))
+                                                    .map(member -> silent(member, running.contains(member))),
+                                            surveys.stream()
+                                                    .flatMap(survey -> survey.findings().stream())
+                                                    .filter(code::isOf)
+                                                    .map(reason -> reason.withWeight(Reason.Weight.BLOCKS)))
+                                    .toList();
+                            return found.isEmpty()
+                                    ? change.get()
+                                    : CompletableFuture.completedFuture(Answer.refused(
+                                            "Not every member is ready for this change. No changes were made.", found));
+                        }));
+    }
+
+    private static Reason silent(String member, boolean running) {
+        return running
+                ? ReasonCode.MEMBER_SILENT.blocks(
+                        member + " did not finish its checks in time",
+                        "try again, and see the agent's log on " + member)
+                : ReasonCode.MEMBER_SILENT.blocks(member + " is not responding", "start the agent on " + member);
     }
 
     /** Leaves out failed members, so that commands do not wait for them during an outage. */
