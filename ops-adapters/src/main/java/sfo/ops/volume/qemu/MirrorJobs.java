@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -207,8 +208,10 @@ final class MirrorJobs {
      *
      * @param limited whether it may take its time
      * @param listener called repeatedly with the progress of this copy
+     * @param abandoned ends the wait, but not the job
      */
-    void copyRound(boolean limited, Consumer<ResyncProgress> listener, Call call) throws HostException {
+    void copyRound(boolean limited, Consumer<ResyncProgress> listener, BooleanSupplier abandoned, Call call)
+            throws HostException {
         String id = "copy";
         daemon.execute(
                 call,
@@ -240,6 +243,9 @@ final class MirrorJobs {
                             + job.path("error").asText());
                 }
                 return;
+            }
+            if (abandoned.getAsBoolean()) {
+                throw new HostException("the agent is stopping");
             }
             if (call.left().isZero()) {
                 end(id, true, Call.within(Duration.ofSeconds(5)));

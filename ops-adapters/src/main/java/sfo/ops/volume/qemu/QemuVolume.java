@@ -68,7 +68,7 @@ final class QemuVolume {
     private final RecordFile file;
     private final Path folder;
     private final QemuVolumes sides;
-    private @Nullable Resync resync;
+    private volatile @Nullable Resync resync;
     private @Nullable SplitBrainCopy kept;
     private boolean linked;
     private boolean connected;
@@ -555,6 +555,10 @@ final class QemuVolume {
 
     /** Lets go of the daemons' monitors; they go on. */
     void release() {
+        Resync current = resync;
+        if (current != null) {
+            current.abandon();
+        }
         kept(null);
         coreDaemon.disconnect();
         front.daemon.disconnect();

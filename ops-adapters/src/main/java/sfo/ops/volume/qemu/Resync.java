@@ -31,12 +31,15 @@ final class Resync {
     /** Where nothing can be frozen, as a pool, a write may come between the last copy and the mirror. */
     private static final int LAST_ROUNDS = 10;
 
+    private static final long ABANDON_MILLIS = 5_000;
+
     private final Exec exec;
     private final QemuVolume side;
     private final MirrorRecord begun;
     private final Optional<Differences> differences;
     private final Thread thread;
     private volatile boolean stopped;
+    private volatile boolean abandoned;
     private volatile ResyncProgress progress;
 
     /**
@@ -74,6 +77,17 @@ final class Resync {
             side.jobs.endJobs(call);
             call.check("stopping the resync of " + side.name);
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
+        }
+    }
+
+    /** Ends the thread and leaves the job to the next agent. The daemon's monitor accepts only one connection. */
+    void abandon() {
+        stopped = true;
+        abandoned = true;
+        try {
+            thread.join(ABANDON_MILLIS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
     }
 
@@ -145,6 +159,7 @@ final class Resync {
                 limited,
                 round -> progress = ResyncProgress.copying(
                         done + round.doneBytes(), Math.max(before.totalBytes(), done + round.totalBytes())),
+                () -> abandoned,
                 call);
         side.core.drop(CoreDaemon.ROUND, call);
     }
