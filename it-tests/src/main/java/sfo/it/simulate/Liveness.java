@@ -1,5 +1,7 @@
 package sfo.it.simulate;
 
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.protocol.model.AutoFailover;
@@ -60,10 +62,20 @@ final class Liveness {
         } else if (world.automatic) {
             world.runUntil(world.now() + BOUND);
             int moves = world.automaticHandovers - before;
-            if (moves > (ailment == Ailment.DAMAGED_DATA ? 0 : 1)) {
+            if (moves > (ailment == Ailment.DAMAGED_DATA ? 0 : allowedHandovers(group))) {
                 throw new World.Violation("ping-pong", "the group changed hands " + moves + " times for " + ailment);
             }
         }
+    }
+
+    /** After an operator's move, an appliance whose clock is an hour ahead sees the last handover as old, once. */
+    private static long allowedHandovers(Group group) {
+        Instant earliest = group.parts()
+                .map(part -> part.node.wall())
+                .min(Instant::compareTo)
+                .orElseThrow();
+        Instant ahead = earliest.plus(Duration.ofHours(1)).minusMillis(BOUND);
+        return 1 + group.parts().filter(part -> part.node.wall().isAfter(ahead)).count();
     }
 
     private static void awaitService(World world, Group group, String after) {

@@ -137,7 +137,8 @@ class SimulationTest {
                 2_712_346_320L,
                 3_838_380_246L,
                 5_276_594_043L,
-                3_195_032_503L
+                3_195_032_503L,
+                6_389_859_568L
             })
     void schedulesThatOnceFailedHold(long seed) {
         assertThat(Simulation.run(new Core(), seed).violation()).isEmpty();

@@ -150,7 +150,7 @@ public final class AutomaticFailover {
         }
     }
 
-    /** The giver has counted the handover. Its time is taken again here, because the two clocks may differ. */
+    /** The giver has counted the handover. The later of the two clocks counts, so that the limit holds on both appliances. */
     public void onReceived(SagaEvent.Opened handover) {
         if (handover.user().equals(OPERATOR) && context.isActive()) {
             context.definition().autoFailover().ifPresent(setting -> recordLast(setting.suspended()));
@@ -170,10 +170,11 @@ public final class AutomaticFailover {
     }
 
     private void recordLast(boolean suspended) {
-        Instant since = context.definition().autoFailover().orElseThrow().since();
+        AutoFailover setting = context.definition().autoFailover().orElseThrow();
+        Instant now = context.now().wall();
+        Instant last = setting.last().filter(now::isBefore).orElse(now);
         context.define(context.definition()
-                .withAutoFailover(Optional.of(
-                        new AutoFailover(since, Optional.of(context.now().wall()), suspended))));
+                .withAutoFailover(Optional.of(new AutoFailover(setting.since(), Optional.of(last), suspended))));
     }
 
     private boolean isEnabled(GroupDefinition group, String active) {
