@@ -56,26 +56,28 @@ final class Liveness {
 
     private static void strike(World world, Group group, Part victim, Ailment ailment) {
         int before = world.automaticHandovers;
+        int manualBefore = world.manualMoves;
         victim.ailments.strike(ailment);
         if (!ailment.followsTheGroup()) {
             awaitService(world, group, ailment.name());
         } else if (world.automatic) {
             world.runUntil(world.now() + BOUND);
             int moves = world.automaticHandovers - before;
-            if (moves > (ailment == Ailment.DAMAGED_DATA ? 0 : allowedHandovers(group))) {
+            long allowed = 1 + Math.min(world.manualMoves - manualBefore, clocksAhead(group));
+            if (moves > (ailment == Ailment.DAMAGED_DATA ? 0 : allowed)) {
                 throw new World.Violation("ping-pong", "the group changed hands " + moves + " times for " + ailment);
             }
         }
     }
 
     /** After an operator's move, an appliance whose clock is an hour ahead sees the last handover as old, once. */
-    private static long allowedHandovers(Group group) {
+    private static long clocksAhead(Group group) {
         Instant earliest = group.parts()
                 .map(part -> part.node.wall())
                 .min(Instant::compareTo)
                 .orElseThrow();
         Instant ahead = earliest.plus(Duration.ofHours(1)).minusMillis(BOUND);
-        return 1 + group.parts().filter(part -> part.node.wall().isAfter(ahead)).count();
+        return group.parts().filter(part -> part.node.wall().isAfter(ahead)).count();
     }
 
     private static void awaitService(World world, Group group, String after) {

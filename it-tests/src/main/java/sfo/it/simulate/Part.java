@@ -826,9 +826,13 @@ final class Part {
             }
             boolean releases = input instanceof SagaInput.Undo || input instanceof SagaInput.Release;
             if (releases
-                    && memory.operation().map(Operation::request).orElse(null) instanceof OperatorRequest.Planned move
-                    && move.by().user().equals(AutomaticFailover.OPERATOR)) {
-                world.automaticHandovers++;
+                    && memory.operation().map(Operation::request).orElse(null)
+                            instanceof OperatorRequest.Planned move) {
+                if (move.by().user().equals(AutomaticFailover.OPERATOR)) {
+                    world.automaticHandovers++;
+                } else {
+                    world.manualMoves++;
+                }
             }
             saga(id).take(input);
         }

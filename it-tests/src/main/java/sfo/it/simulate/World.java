@@ -98,6 +98,7 @@ final class World {
     long steps;
     int automaticFailovers;
     int automaticHandovers;
+    int manualMoves;
     int drills;
     /** How often a group was served again after an ailment, within the bound. */
     int recoveries;
