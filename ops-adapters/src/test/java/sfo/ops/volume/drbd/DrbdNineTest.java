@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
@@ -27,14 +26,7 @@ import sfo.protocol.plan.Resource.PrimaryVolume;
  * The kernel's answers are scripted, because the test machines have DRBD 8.4 only.
  */
 class DrbdNineTest {
-    private static final Volume VOLUME = new Volume(
-            "tank",
-            60 << 20,
-            Volume.FileSystem.EXT4,
-            Volume.Mode.SYNCHRONOUS,
-            Volume.LinkLoss.SOLO,
-            7900,
-            Map.of("a", "drbd:r0", "b", "drbd:r0"));
+    private static final Volume VOLUME = DrbdStatesTest.VOLUME;
     private static final Claim CLAIM = new Claim(2, "a", "0123");
     private static final String DRY_RUN = """
             drbdsetup new-resource r0 1 --quorum=majority

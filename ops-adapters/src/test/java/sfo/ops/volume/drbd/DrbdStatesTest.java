@@ -21,7 +21,7 @@ import sfo.protocol.model.Volume;
 /** On what DRBD 8.4.11 said, by utilities 9.22, while two machines went through these states. */
 class DrbdStatesTest {
     private static final Instant SINCE = Instant.parse("2026-12-18T03:00:00Z");
-    private static final Volume VOLUME = new Volume(
+    static final Volume VOLUME = new Volume(
             "tank",
             60 << 20,
             Volume.FileSystem.EXT4,

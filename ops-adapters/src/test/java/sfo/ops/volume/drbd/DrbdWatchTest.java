@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -24,14 +23,7 @@ import sfo.protocol.model.Volume;
 /** The agent reads a mirror's state only when it is notified. The kernel's answers are scripted. */
 class DrbdWatchTest {
     private static final Duration LIMIT = Duration.ofSeconds(30);
-    private static final Volume VOLUME = new Volume(
-            "tank",
-            60 << 20,
-            Volume.FileSystem.EXT4,
-            Volume.Mode.SYNCHRONOUS,
-            Volume.LinkLoss.SOLO,
-            7900,
-            Map.of("a", "drbd:r0", "b", "drbd:r0"));
+    private static final Volume VOLUME = DrbdStatesTest.VOLUME;
     private static final String STATUS = """
             exists resource name:r0 role:Secondary suspended:no
             exists connection name:r0 conn-name:peer connection:Connected role:Primary
