@@ -85,6 +85,21 @@ class FailingStorageIT {
     }
 
     @Test
+    void blamesAHungDiskAndNotTheSilentDaemonAboveIt() throws Exception {
+        try (SickSite sick = new SickSite(false, "")) {
+            awaitHealthy(sick.site, "a");
+            write(sick.site, "a", "kept");
+            sick.inflict(Injury.HUNG_STORAGE_DAEMON);
+            sick.inflict(Injury.HUNG_DISK);
+            awaitFault(sick.site, "a", "disk:tank");
+            // A restart of the daemon would have given up the replica, and the move would be refused.
+            sick.site.must("a", "move demo --to b -y");
+            assertThat(sick.site.sh("b", "cat " + TANK + "/kept")).isEqualToIgnoringNewLines("kept");
+            sick.site.sh("a", "kill -CONT $(cat /run/disk-first/pid)");
+        }
+    }
+
+    @Test
     void aPairMovesOffADeadDiskByTheSuggestedCommandAndRebuildsOnANewOne() throws Exception {
         try (SickSite sick = new SickSite(false, "");
                 Workload client = sick.site.lab.writer(Duration.ofMillis(20))) {

@@ -21,6 +21,7 @@ public final class DiskProbe {
     private final Exec exec;
     private final Path path;
     private final Probe<String> read = new Probe<>("");
+    private final Probe<String> flush = new Probe<>("");
     private long completed = -1;
 
     public DiskProbe(Exec exec, Path path) {
@@ -72,23 +73,38 @@ public final class DiskProbe {
 
     /** Reads the first block, past the cache. */
     public Optional<Fault> read(Volume volume) throws HostException {
-        read.start(Duration.ZERO, this::readError);
-        read.await(READ_WAIT);
-        if (read.runningSince().isPresent()) {
-            return Optional.of(fault(volume, "does not complete reads", true));
-        }
-        return Optional.of(read.result())
-                .filter(error -> !error.isEmpty())
-                .map(error -> fault(volume, "fails reads: " + error, false));
+        read.start(
+                Duration.ZERO,
+                () -> error("dd", "if=" + path, "of=/dev/null", "bs=4096", "count=1", "iflag=direct", "status=none"));
+        return outcome(volume, read, "reads", READ_WAIT);
     }
 
-    private String readError() {
+    /** A disk that hangs may still answer a read from its own cache, but not a flush. */
+    public Optional<Fault> readAndFlush(Volume volume, Duration flushWait) throws HostException {
+        Optional<Fault> fault = read(volume);
+        if (fault.isPresent()) {
+            return fault;
+        }
+        flush.start(Duration.ZERO, () -> error("sync", "--data", path.toString()));
+        return outcome(volume, flush, "writes", flushWait);
+    }
+
+    private Optional<Fault> outcome(Volume volume, Probe<String> probe, String requests, Duration wait)
+            throws HostException {
+        probe.await(wait);
+        if (probe.runningSince().isPresent()) {
+            return Optional.of(fault(volume, "does not complete " + requests, true));
+        }
+        return Optional.of(probe.result())
+                .filter(error -> !error.isEmpty())
+                .map(error -> fault(volume, "fails " + requests + ": " + error, false));
+    }
+
+    private String error(String... command) {
         try {
-            Call call = Call.within(READ_LIMIT);
-            Exec.Output output = exec.run(
-                    call, "dd", "if=" + path, "of=/dev/null", "bs=4096", "count=1", "iflag=direct", "status=none");
-            boolean withoutDirectIo = output.err().contains("Invalid argument");
-            return output.ok() || withoutDirectIo ? "" : cause(output);
+            Exec.Output output = exec.run(Call.within(READ_LIMIT), command);
+            boolean unsupported = output.err().contains("Invalid argument");
+            return output.ok() || unsupported ? "" : cause(output);
         } catch (HostException e) {
             return String.valueOf(e.getMessage());
         }

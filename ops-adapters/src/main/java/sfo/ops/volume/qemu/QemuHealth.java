@@ -24,6 +24,7 @@ import sfo.protocol.model.Volume;
 final class QemuHealth implements VolumeHealth {
     private static final Logger LOG = LoggerFactory.getLogger(QemuHealth.class);
     private static final Duration ANSWER = Duration.ofSeconds(2);
+    private static final Duration SLOW_FLUSH = Duration.ofSeconds(6);
 
     private final QemuMirror mirror;
     private final QemuVolume side;
@@ -72,10 +73,13 @@ final class QemuHealth implements VolumeHealth {
         return fault.isEmpty() && symptom == Symptom.HANGS ? hang() : fault;
     }
 
-    private Optional<Fault> hang() {
+    private Optional<Fault> hang() throws HostException {
         Optional<StorageDaemon> silent = silentDaemon();
         if (silent.isPresent() && !side.coreDaemon.isBlockedInKernel()) {
-            return Optional.of(Fault.Kind.DAEMON.hangs(volume.name(), daemonText("does not respond")));
+            // A daemon also falls silent while it waits for asynchronous requests to its disk.
+            return disk.readAndFlush(volume, ANSWER)
+                    .filter(fault -> !fault.hangs() || !disk.hasProgressed())
+                    .or(() -> Optional.of(Fault.Kind.DAEMON.hangs(volume.name(), daemonText("does not respond"))));
         }
         return disk.hasProgressed() || (silent.isEmpty() && waitsForReplica())
                 ? Optional.empty()
@@ -107,7 +111,7 @@ final class QemuHealth implements VolumeHealth {
         // A restart gives up the replica, which may be the only copy that is left.
         Optional<Fault> fault = disk.inspect(side.needRecord().volume());
         if (fault.isEmpty()) {
-            fault = disk.read(volume);
+            fault = disk.readAndFlush(volume, SLOW_FLUSH);
         }
         if (fault.isPresent()) {
             throw new HostException(fault.get().text());
