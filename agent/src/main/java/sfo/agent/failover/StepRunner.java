@@ -178,7 +178,22 @@ public final class StepRunner implements AutoCloseable {
                     }
                     return step;
                 })
-                .thenCompose(next -> revert(saga, next, before));
+                .thenCompose(next -> revert(saga, next, before))
+                .thenCompose(outcome -> outcome.error().isEmpty()
+                        ? CompletableFuture.completedFuture(outcome)
+                        : blocking(() -> {
+                            killSilentDaemons(saga, step);
+                            return outcome;
+                        }));
+    }
+
+    /** No health probes run during an operation, so a hung daemon would fail every further attempt. */
+    private void killSilentDaemons(String saga, Step step) {
+        try {
+            host.health().killSilentDaemons(step.resource().group(), Call.of(tag(saga, step), Duration.ofMinutes(1)));
+        } catch (HostException e) {
+            log.warn("{}: cannot kill a hung storage daemon: {}", saga, e.getMessage());
+        }
     }
 
     private CompletionStage<Outcome> acting(Step step, boolean inverse, Callable<Void> act) {

@@ -36,4 +36,10 @@ public interface HealthProbes {
      * requests fail. Call only after the failover addresses are down.
      */
     default void cutOffFailed(String group, String term, Call call) throws HostException {}
+
+    /**
+     * Waits for the group's storage daemons that do not respond, and kills those that stay silent. Call only after the
+     * failover addresses are down.
+     */
+    default void killSilentDaemons(String group, Call call) throws HostException {}
 }

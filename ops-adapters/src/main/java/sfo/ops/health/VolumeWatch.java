@@ -129,6 +129,19 @@ final class VolumeWatch {
         }
     }
 
+    /** @param killAt by the monotonic clock. Each diagnosis waits for the daemon's answer. */
+    void killDaemonIfSilentUntil(long killAt, Call call) throws HostException {
+        while (below.diagnose(Symptom.HANGS, call)
+                .filter(fault -> fault.kind() == Fault.Kind.DAEMON && fault.hangs())
+                .isPresent()) {
+            if (System.nanoTime() - killAt >= 0) {
+                LOG.warn("Killing the storage daemon of volume {}, which does not respond", volume.name());
+                below.killHung(call);
+                return;
+            }
+        }
+    }
+
     /** Frees a failed volume for its unmount. A lazy unmount does that without killing local processes. */
     synchronized void cutOffIfFailed(Call call) throws HostException {
         Optional<Fault> fault = cutOff ? Optional.empty() : fault(call).filter(it -> it.isOfStorage() && it.isOutage());
