@@ -47,6 +47,11 @@ final class Ailments {
                 ailment.isOf(Fault.Kind.DAEMON) || ailment.isOf(Fault.Kind.VOLUME) || ailment == Ailment.HUNG_SERVER);
     }
 
+    /** The probes report the volume until it is mounted again, even if a later step of the repair fails. */
+    void onUnmounted() {
+        present.remove(Ailment.STOPPED_FILE_SYSTEM);
+    }
+
     boolean has(Fault.Kind kind) {
         return present.stream().anyMatch(ailment -> ailment.isOf(kind));
     }
@@ -84,10 +89,7 @@ final class Ailments {
                 done.error(error);
             });
         } else if (fault.kind() == Fault.Kind.VOLUME) {
-            saga.remount(request, error -> {
-                present.removeIf(ailment -> error.isEmpty() && ailment.isOf(Fault.Kind.VOLUME));
-                done.error(error);
-            });
+            saga.remount(request, done);
         } else {
             part.node.later(200 + world.dice(2_000), () -> {
                 present.remove(Ailment.HUNG_SERVER);

@@ -228,7 +228,13 @@ final class Saga {
         if (released || state.back()) {
             then.error("released");
         } else if (!stop.isEmpty()) {
-            part.hands.stop(id, stop.remove(), next);
+            Step step = stop.remove();
+            part.hands.stop(id, step, error -> {
+                if (error.isEmpty() && step.resource() instanceof Resource.MountedVolume) {
+                    part.ailments.onUnmounted();
+                }
+                next.error(error);
+            });
         } else if (!start.isEmpty()) {
             part.hands.repair(id, start.remove(), () -> released || state.back(), next);
         } else {

@@ -138,6 +138,7 @@ class SimulationTest {
                 3_838_380_246L,
                 5_276_594_043L,
                 3_195_032_503L,
+                5_249_706_012L,
                 6_389_859_568L
             })
     void schedulesThatOnceFailedHold(long seed) {
