@@ -114,11 +114,9 @@ class FailingStorageIT {
                     (while ip -n sfo-demo link show up | grep -q fo0; do :; done
                     kill -STOP $core; kill -CONT $smbd) >/dev/null 2>&1 &
                     """);
-            int exit = site.type("a", "move demo --to b -y").exit();
-            assertThat(exit).isIn(ExitCode.DONE.code(), ExitCode.ROLLED_BACK.code());
-            String active = exit == ExitCode.DONE.code() ? "b" : "a";
-            site.awaitServedBy(active);
-            awaitHealthy(site, active);
+            assertThat(site.type("a", "move demo --to b -y").exit()).isEqualTo(ExitCode.ROLLED_BACK.code());
+            site.awaitServedBy("a");
+            awaitHealthy(site, "a");
             site.needNothingLost(client);
         }
     }
