@@ -48,6 +48,10 @@ final class Hands {
     private Optional<FailoverInterface> made = Optional.empty();
     /** Another NIC means another device. It passes nothing while it is down, and has no lease until one is made. */
     private boolean leaseLost;
+    /** Whether the lease was running when the last command to open the interface began. */
+    private boolean passedBeforeOpening;
+    /** The lease expired during that command, so clients first reach the interface when it is renewed. */
+    private boolean openedBehindGate;
 
     private double failing;
     /** Asked after each event. */
@@ -77,6 +81,7 @@ final class Hands {
 
     private void changed() {
         open = isApplied("open fo0");
+        openedBehindGate &= open;
         mounted = isApplied("mount /srv/" + Group.VOLUME);
     }
 
@@ -114,6 +119,9 @@ final class Hands {
                 }
             }
             String why = saga.unless(step);
+            if (step.resource() instanceof Resource.OpenInterface) {
+                passedBeforeOpening = part.passes();
+            }
             boolean fails = world.chance(failing) || proofFails(step);
             if (!why.isEmpty() || fails) {
                 boolean half = fails && !step.resource().isProof() && world.chance(0.3);
@@ -359,11 +367,24 @@ final class Hands {
         if (resource instanceof Resource.OpenInterface) {
             world.tell(part.name + " OPENS" + part.group.of());
             // An interface that reopens under an expired lease passes nothing, just as before it closed.
-            if (!(served || wasOpen) || part.passes()) {
-                part.group.opened(part, part.lossPutUpWith());
+            boolean first = !served && !wasOpen;
+            openedBehindGate |= first && passedBeforeOpening && !part.passes() && !part.lossPutUpWith();
+            if (part.passes() || (first && !openedBehindGate)) {
+                opened();
             }
         }
         return "";
+    }
+
+    void leaseRenewed() {
+        if (openedBehindGate && part.isOpen()) {
+            opened();
+        }
+    }
+
+    private void opened() {
+        openedBehindGate = false;
+        part.group.opened(part, part.lossPutUpWith());
     }
 
     private String undo(Step step, Facts was) {

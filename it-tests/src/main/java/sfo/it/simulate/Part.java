@@ -572,6 +572,7 @@ final class Part {
             node.later(2 + world.dice(40), () -> {
                 long left = node.millisUntil(a.nanos());
                 passUntil = left > 0 ? world.now() + left : passUntil;
+                hands.leaseRenewed();
             });
         } else if (act instanceof MemberEffect.WakeIn a) {
             node.later(a.millis(), () -> take(new Input.Wake()));

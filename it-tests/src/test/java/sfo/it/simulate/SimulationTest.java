@@ -139,7 +139,8 @@ class SimulationTest {
                 5_276_594_043L,
                 3_195_032_503L,
                 5_249_706_012L,
-                6_389_859_568L
+                6_389_859_568L,
+                4_303_612_724L
             })
     void schedulesThatOnceFailedHold(long seed) {
         assertThat(Simulation.run(new Core(), seed).violation()).isEmpty();
