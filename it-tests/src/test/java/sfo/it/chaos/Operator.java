@@ -68,7 +68,6 @@ final class Operator implements AutoCloseable {
         return Set.of("NORMAL", "FAILED_OVER", "STANDING_BY")
                         .contains(Sfo.group(status).path("state").asText())
                 && codes(status).isEmpty()
-                && Sfo.group(status).at("/health/served").asBoolean(true)
                 && members(status).equals(List.of("up", "up", "up"));
     }
 

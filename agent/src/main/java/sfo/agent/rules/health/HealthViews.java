@@ -39,8 +39,10 @@ public final class HealthViews {
         };
     }
 
+    /** Faults of the kind OTHER come from a member that takes itself for the owner, as both do during a handover. */
     public static List<Reason> ofStandby(String standby, Health health) {
         return health.faults().stream()
+                .filter(fault -> fault.kind() != Fault.Kind.OTHER)
                 .map(fault -> ReasonCode.STANDBY_FAULT
                         .warns("on " + standby + ", " + fault.text(), "repair this on " + standby)
                         .about(fault.resource()))

@@ -17,6 +17,9 @@ public final class Ladder {
     /** A link may flap, and two ports of one switch do not fail at the same instant. */
     public static final Duration LINK_GRACE = Duration.ofSeconds(3);
 
+    /** An owner that has served nothing for this long reports that as a fault, even if no probe has failed. */
+    public static final Duration STALL = Duration.ofSeconds(15);
+
     private Ladder() {}
 
     public enum Rung {

@@ -107,7 +107,7 @@ public final class Escalation {
 
     /** Empty until the probes have answered. */
     public Optional<Health> report() {
-        if (!context.exists() || (!health.isKnown() && health.faults().isEmpty())) {
+        if (!context.exists() || (!health.isKnown() && health.faults().isEmpty() && !health.isStalled())) {
             return Optional.empty();
         }
         List<Fault> faults =
@@ -121,6 +121,9 @@ public final class Escalation {
     }
 
     private Stream<Fault> otherOutages() {
+        if (health.isStalled() && health.faults().isEmpty()) {
+            return Stream.of(Fault.Kind.OTHER.fails("service", "the group is not being served"));
+        }
         if (!context.isActive()) {
             return Stream.empty();
         }

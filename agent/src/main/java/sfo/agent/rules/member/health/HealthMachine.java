@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -56,11 +57,28 @@ public final class HealthMachine {
     // The probes
 
     public void onTick() {
+        memory = memory.withUnservedSince(
+                isUnserved()
+                        ? OptionalLong.of(
+                                memory.unservedSince().orElse(context.now().nanos()))
+                        : OptionalLong.empty());
         boolean changing = context.journal().openOperation().isPresent()
                 || context.operation().request(OperatorRequest.Change.class).isPresent();
         if (context.exists() && !context.isWitness() && !changing && !isRepairing()) {
             context.emit(check());
         }
+    }
+
+    private boolean isUnserved() {
+        return context.exists()
+                && context.ownsClaim()
+                && (!context.isActive() || context.journal().openOperation().isPresent());
+    }
+
+    /** Whether this appliance owns the claim, and has served nothing for longer than an ordinary operation takes. */
+    public boolean isStalled() {
+        return isUnserved()
+                && memory.unservedSince().stream().anyMatch(since -> context.isPast(since + Ladder.STALL.toNanos()));
     }
 
     public MemberEffect.CheckHealth check() {
@@ -89,7 +107,13 @@ public final class HealthMachine {
             long now = context.now().nanos();
             seenAt.put(fault.resource(), shared ? now : before.seenAt().getOrDefault(fault.resource(), now));
         }
-        memory = new HealthMemory(term(), Optional.of(checked.faults()), Map.copyOf(seenAt), before.repairs(), false);
+        memory = new HealthMemory(
+                term(),
+                Optional.of(checked.faults()),
+                Map.copyOf(seenAt),
+                before.repairs(),
+                false,
+                memory.unservedSince());
         if (!checked.faults().equals(before.faults().orElse(List.of()))) {
             context.warn("group " + context.group() + ": "
                     + (checked.faults().isEmpty()
@@ -151,7 +175,8 @@ public final class HealthMachine {
                 current().faults(),
                 Map.of(),
                 Stream.concat(recentRepairs(), Stream.of(repair)).toList(),
-                true);
+                true,
+                memory.unservedSince());
     }
 
     /** The faults stay reported until the next probe, but nothing more is done about them before it. */
@@ -160,7 +185,8 @@ public final class HealthMachine {
             if (!repaired.error().isEmpty()) {
                 context.warn("group " + context.group() + ": the repair failed: " + repaired.error());
             }
-            memory = new HealthMemory(term(), memory.faults(), Map.of(), memory.repairs(), false);
+            memory = new HealthMemory(
+                    term(), memory.faults(), Map.of(), memory.repairs(), false, memory.unservedSince());
             onTick();
         }
     }

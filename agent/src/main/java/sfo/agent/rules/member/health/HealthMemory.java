@@ -3,6 +3,7 @@ package sfo.agent.rules.member.health;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import sfo.protocol.model.Fault;
 
 /**
@@ -12,15 +13,21 @@ import sfo.protocol.model.Fault;
  * @param faults empty before the first result of this term
  * @param seenAt by resource, when its fault was first reported
  * @param repairs the recent repairs, oldest first
+ * @param unservedSince since when this appliance has owned the claim without serving the group, whatever the term
  */
 public record HealthMemory(
         Optional<String> term,
         Optional<List<Fault>> faults,
         Map<String, Long> seenAt,
         List<Repair> repairs,
-        boolean repairing) {
+        boolean repairing,
+        OptionalLong unservedSince) {
     public static final HealthMemory EMPTY =
-            new HealthMemory(Optional.empty(), Optional.empty(), Map.of(), List.of(), false);
+            new HealthMemory(Optional.empty(), Optional.empty(), Map.of(), List.of(), false, OptionalLong.empty());
+
+    HealthMemory withUnservedSince(OptionalLong since) {
+        return new HealthMemory(term, faults, seenAt, repairs, repairing, since);
+    }
 
     public record Repair(String resource, long at) {}
 }

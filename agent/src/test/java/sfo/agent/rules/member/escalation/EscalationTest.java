@@ -22,6 +22,7 @@ import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.agent.rules.saga.SagaRequest;
 import sfo.protocol.control.ExitCode;
+import sfo.protocol.events.GroupEvent;
 import sfo.protocol.events.SagaEvent;
 import sfo.protocol.events.SagaEvent.Outcome;
 import sfo.protocol.model.AutoFailover;
@@ -188,5 +189,22 @@ class EscalationTest {
         assertThat(handsOver()).isFalse();
         find(a, DISK);
         assertThat(handsOver()).isTrue();
+    }
+
+    @Test
+    void theStandbyGetsAReasonCodeWhenAnOperationStalls() {
+        a.state = a.state.apply(new GroupEvent.OperationReopened(
+                a.state.ordinal() + 1, a.state.servingSaga().orElseThrow(), "move", NOON));
+        a.on(new Input.Tick());
+        a.millis += Ladder.STALL.toMillis() / 2;
+        assertThat(a.on(new Input.Tick()).beat("b").health().stream().flatMap(health -> health.faults().stream()))
+                .isEmpty();
+
+        a.millis += Ladder.STALL.toMillis();
+        Health reported = a.on(new Input.Tick()).beat("b").health().orElseThrow();
+        assertThat(reported.served()).isFalse();
+        assertThat(HealthViews.ofOwner("a", reported, false)).singleElement().matches(ReasonCode.NOT_SERVED::isOf);
+        assertThat(b.on(new Input.Tick()).beat("a").health().orElseThrow().faults())
+                .isEmpty();
     }
 }
