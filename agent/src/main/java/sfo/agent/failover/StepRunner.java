@@ -182,17 +182,17 @@ public final class StepRunner implements AutoCloseable {
                 .thenCompose(outcome -> outcome.error().isEmpty()
                         ? CompletableFuture.completedFuture(outcome)
                         : blocking(() -> {
-                            killSilentDaemons(saga, step);
+                            freeHungVolumes(saga, step);
                             return outcome;
                         }));
     }
 
-    /** No health probes run during an operation, so a hung daemon would fail every further attempt. */
-    private void killSilentDaemons(String saga, Step step) {
+    /** No health probes run during an operation, so a hung daemon or disk would fail every further attempt. */
+    private void freeHungVolumes(String saga, Step step) {
         try {
-            host.health().killSilentDaemons(step.resource().group(), Call.of(tag(saga, step), Duration.ofMinutes(1)));
+            host.health().freeHungVolumes(step.resource().group(), Call.of(tag(saga, step), Duration.ofMinutes(1)));
         } catch (HostException e) {
-            log.warn("{}: cannot kill a hung storage daemon: {}", saga, e.getMessage());
+            log.warn("{}: cannot free a hung volume: {}", saga, e.getMessage());
         }
     }
 

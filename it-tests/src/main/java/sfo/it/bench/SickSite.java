@@ -96,6 +96,16 @@ public final class SickSite implements AutoCloseable {
         }
     }
 
+    /** Injures a in its next move, after the interface has closed and before the volume is unmounted. */
+    public void inflictDuringMove(Injury injury) throws IOException {
+        site.sh("a", """
+                smbd=$(pgrep -ox smbd)
+                kill -STOP $smbd # Keeps the move from ending before the injury.
+                (while ip -n sfo-demo link show up | grep -q fo0; do :; done
+                INJURY; kill -CONT $smbd) >/dev/null 2>&1 &
+                """.replace("INJURY", injury.script));
+    }
+
     /** Injures a under a writing client, and returns how long that client then had no write acknowledged. */
     public Duration outage(Injury injury) throws IOException, InterruptedException {
         try (Workload client = site.lab.nfsClient("n", injury.name(), Duration.ofMillis(20))) {

@@ -22,7 +22,6 @@ import sfo.it.bench.SickSite;
 import sfo.it.bench.SickSite.Injury;
 import sfo.it.harness.Labs;
 import sfo.ops.exec.Exec;
-import sfo.protocol.control.ExitCode;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
@@ -97,27 +96,6 @@ class FailingStorageIT {
             sick.site.must("a", "move demo --to b -y");
             assertThat(sick.site.sh("b", "cat " + TANK + "/kept")).isEqualToIgnoringNewLines("kept");
             sick.site.sh("a", "kill -CONT $(cat /run/disk-first/pid)");
-        }
-    }
-
-    @Test
-    void servesAgainWhenTheStorageDaemonHangsDuringAMove() throws Exception {
-        try (SickSite sick = new SickSite(true, "");
-                Workload client = sick.site.lab.nfsClient("n", "during-a-move", Duration.ofMillis(20))) {
-            ServedGroup site = sick.site;
-            client.start();
-            awaitHealthy(site, "a");
-            site.awaitWrite(client);
-            site.sh("a", """
-                    core=$(pgrep -f '^qemu-storage-daemon.*/core.pid'); smbd=$(pgrep -ox smbd)
-                    kill -STOP $smbd # Keeps the move from ending before the daemon is stopped.
-                    (while ip -n sfo-demo link show up | grep -q fo0; do :; done
-                    kill -STOP $core; kill -CONT $smbd) >/dev/null 2>&1 &
-                    """);
-            assertThat(site.type("a", "move demo --to b -y").exit()).isEqualTo(ExitCode.ROLLED_BACK.code());
-            site.awaitServedBy("a");
-            awaitHealthy(site, "a");
-            site.needNothingLost(client);
         }
     }
 

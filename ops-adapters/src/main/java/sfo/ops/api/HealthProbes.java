@@ -38,8 +38,8 @@ public interface HealthProbes {
     default void cutOffFailed(String group, String term, Call call) throws HostException {}
 
     /**
-     * Waits for the group's storage daemons that do not respond, and kills those that stay silent. Call only after the
+     * Waits for the group's storage daemons and disks that hang, and then kills or disconnects them. Call only after the
      * failover addresses are down.
      */
-    default void killSilentDaemons(String group, Call call) throws HostException {}
+    default void freeHungVolumes(String group, Call call) throws HostException {}
 }

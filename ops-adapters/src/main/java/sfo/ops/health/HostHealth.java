@@ -27,8 +27,8 @@ public final class HostHealth implements HealthProbes {
     private static final Duration WRITE_INTERVAL = Duration.ofMillis(2_900);
     /** A check waits this long for a probe that it has started. */
     private static final Duration PROMPT = Duration.ofMillis(700);
-    /** How long a storage daemon may stay silent after a step has failed. */
-    private static final Duration SILENCE = Duration.ofSeconds(20);
+    /** How long a storage daemon or disk may hang after a step has failed. */
+    private static final Duration HANG_LIMIT = Duration.ofSeconds(20);
 
     /**
      * What the probes need of the host.
@@ -127,12 +127,12 @@ public final class HostHealth implements HealthProbes {
     }
 
     @Override
-    public void killSilentDaemons(String group, Call call) throws HostException {
+    public void freeHungVolumes(String group, Call call) throws HostException {
         Watched watched = groups.get(group);
         if (watched != null) {
-            long killAt = System.nanoTime() + SILENCE.toNanos();
+            long deadline = System.nanoTime() + HANG_LIMIT.toNanos();
             for (VolumeWatch volume : watched.volumes.values()) {
-                volume.killDaemonIfSilentUntil(killAt, call);
+                volume.freeIfHungUntil(deadline, call);
             }
         }
     }

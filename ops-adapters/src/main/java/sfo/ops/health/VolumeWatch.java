@@ -23,6 +23,7 @@ import sfo.protocol.model.Volume;
 /** Finds the fault of one served volume, from its write probe and from what lies below it. */
 final class VolumeWatch {
     private static final Logger LOG = LoggerFactory.getLogger(VolumeWatch.class);
+    private static final long SAMPLE_MILLIS = 250;
 
     final VolumeHealth below;
 
@@ -129,30 +130,49 @@ final class VolumeWatch {
         }
     }
 
-    /** @param killAt by the monotonic clock. Each diagnosis waits for the daemon's answer. */
-    void killDaemonIfSilentUntil(long killAt, Call call) throws HostException {
-        while (below.diagnose(Symptom.HANGS, call)
-                .filter(fault -> fault.kind() == Fault.Kind.DAEMON && fault.hangs())
-                .isPresent()) {
-            if (System.nanoTime() - killAt >= 0) {
-                LOG.warn("Killing the storage daemon of volume {}, which does not respond", volume.name());
-                below.killHung(call);
-                return;
-            }
+    /**
+     * Kills a daemon, or disconnects a disk, that hangs without a break until {@code deadline}.
+     *
+     * @param deadline by the monotonic clock
+     */
+    void freeIfHungUntil(long deadline, Call call) throws HostException {
+        Optional<Fault> hang;
+        below.diagnose(Symptom.STUCK, call); // Samples the disk's progress.
+        do {
+            pause();
+            hang = below.diagnose(Symptom.STUCK, call).filter(Fault::hangs);
+        } while (hang.isPresent() && System.nanoTime() - deadline < 0);
+        if (hang.isEmpty()) {
+            return;
+        }
+        if (hang.get().kind() == Fault.Kind.DAEMON) {
+            LOG.warn("Killing the storage daemon of volume {}, which does not respond", volume.name());
+            below.killHung(call);
+        } else {
+            cutOff(hang.get(), call);
+        }
+    }
+
+    private static void pause() throws HostException {
+        try {
+            Thread.sleep(SAMPLE_MILLIS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new HostException("the agent is stopping", e);
         }
     }
 
     /** Frees a failed volume for its unmount. A lazy unmount does that without killing local processes. */
     synchronized void cutOffIfFailed(Call call) throws HostException {
         Optional<Fault> fault = cutOff ? Optional.empty() : fault(call).filter(it -> it.isOfStorage() && it.isOutage());
-        if (fault.isEmpty()) {
-            return;
+        if (fault.isPresent()) {
+            cutOff(fault.get(), call);
         }
-        if (fault.get().kind() != Fault.Kind.VOLUME && below.cutOff(call)) {
-            LOG.warn(
-                    "Disconnected volume {} from its users: {}",
-                    volume.name(),
-                    fault.get().text());
+    }
+
+    private synchronized void cutOff(Fault fault, Call call) throws HostException {
+        if (fault.kind() != Fault.Kind.VOLUME && below.cutOff(call)) {
+            LOG.warn("Disconnected volume {} from its users: {}", volume.name(), fault.text());
             if (!volume.hasPool()) {
                 Mounts.clearDead(exec, point, call);
             }

@@ -20,7 +20,9 @@ public interface VolumeHealth {
         NONE,
         FAILS,
         /** Requests to the volume's device do not end. */
-        HANGS
+        HANGS,
+        /** The volume could not be released, and no probe shows whether it has pending requests. */
+        STUCK
     }
 
     /** The disk or daemon that has failed, if any. */

@@ -45,7 +45,7 @@ final class DrbdHealth implements VolumeHealth {
                     Fault.Kind.DISK.fails(volume.name(), disk + " has failed: DRBD reports " + status.disk()));
         }
         boolean progresses = backing.map(DiskProbe::hasProgressed).orElse(true);
-        if (symptom == Symptom.HANGS && !progresses && waitsForDisk()) {
+        if ((symptom == Symptom.HANGS || symptom == Symptom.STUCK) && !progresses && waitsForDisk()) {
             return Optional.of(Fault.Kind.DISK.hangs(volume.name(), disk + " does not complete writes"));
         }
         return device.diagnose(symptom, call);

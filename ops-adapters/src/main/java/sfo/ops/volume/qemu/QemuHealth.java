@@ -47,6 +47,9 @@ final class QemuHealth implements VolumeHealth {
     @Override
     public Optional<Fault> diagnose(Symptom symptom, Call call) throws HostException {
         Optional<MirrorRecord> record = side.record();
+        if (record.isPresent() && symptom == Symptom.STUCK) {
+            return hang(symptom); // In any role: a promotion that has failed must be reverted too.
+        }
         if (record.isEmpty() || (symptom != Symptom.UNUSED && record.get().role() != Role.PRIMARY)) {
             return Optional.empty();
         }
@@ -70,20 +73,26 @@ final class QemuHealth implements VolumeHealth {
         if (fault.isEmpty() && down) {
             return Optional.of(Fault.Kind.DAEMON.fails(volume.name(), daemonText("is not running")));
         }
-        return fault.isEmpty() && symptom == Symptom.HANGS ? hang() : fault;
+        return fault.isEmpty() && symptom == Symptom.HANGS ? hang(symptom) : fault;
     }
 
-    private Optional<Fault> hang() throws HostException {
+    private Optional<Fault> hang(Symptom symptom) throws HostException {
         Optional<StorageDaemon> silent = silentDaemon();
         if (silent.isPresent() && !side.coreDaemon.isBlockedInKernel()) {
             // A daemon also falls silent while it waits for asynchronous requests to its disk.
-            return disk.readAndFlush(volume, ANSWER)
-                    .filter(fault -> !fault.hangs() || !disk.hasProgressed())
+            return testDisk()
                     .or(() -> Optional.of(Fault.Kind.DAEMON.hangs(volume.name(), daemonText("does not respond"))));
+        }
+        if (silent.isEmpty() && symptom == Symptom.STUCK) {
+            return testDisk();
         }
         return disk.hasProgressed() || (silent.isEmpty() && waitsForReplica())
                 ? Optional.empty()
                 : Optional.of(disk.fault(volume, "does not complete writes", true));
+    }
+
+    private Optional<Fault> testDisk() throws HostException {
+        return disk.readAndFlush(volume, ANSWER).filter(fault -> !fault.hangs() || !disk.hasProgressed());
     }
 
     private String daemonText(String problem) {
