@@ -64,9 +64,15 @@ class StorageFailsDuringMoveIT {
         try (SickSite sick = new SickSite(true, "");
                 Workload client = writing(sick.site)) {
             sick.site.awaitWrite(client);
+            // The promotion starts a second daemon, the front end. This stops the first one at that moment.
             sick.site.sh("b", """
-                    core=$(pgrep -f '^qemu-storage-daemon.*/core.pid')
-                    (until [ -e /run/netns/sfo-demo ]; do :; done; kill -STOP $core) >/dev/null 2>&1 &
+                    program=$(command -v qemu-storage-daemon); mkdir /run/real; cp $program /run/real
+                    cat >/run/stopper <<END
+                    #!/bin/sh
+                    case "\\$*" in *front.pid*) kill -STOP $(pgrep -f '^qemu-storage-daemon.*/core.pid') ;; esac
+                    PATH=/run/real:\\$PATH exec qemu-storage-daemon "\\$@"
+                    END
+                    chmod +x /run/stopper; mount --bind /run/stopper $program
                     """);
 
             assertThat(sick.site.type("a", MOVE).exit()).isEqualTo(ExitCode.ROLLED_BACK.code());
