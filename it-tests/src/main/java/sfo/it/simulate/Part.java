@@ -275,7 +275,9 @@ final class Part {
                 .filter(e -> e.outcome() == SagaEvent.Outcome.NEEDS_ATTENTION)
                 .isPresent();
         boolean alone = standing() == Standing.UNCONFIRMED
-                && memory.liveness().heartbeats().values().stream().anyMatch(beat -> !GroupRules.hasNothingAlone(beat));
+                && memory.liveness().heartbeats().values().stream()
+                        .anyMatch(beat ->
+                                !GroupRules.hasNothingAlone(state.definition().orElseThrow(), beat));
         // a volume that met an offer of which the lost journal knows nothing
         boolean forgot = standing() == Standing.UNCONFIRMED
                 && state.abstained().isPresent()

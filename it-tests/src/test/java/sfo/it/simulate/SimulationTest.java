@@ -140,7 +140,8 @@ class SimulationTest {
                 3_195_032_503L,
                 5_249_706_012L,
                 6_389_859_568L,
-                4_303_612_724L
+                4_303_612_724L,
+                5_038_547_943L
             })
     void schedulesThatOnceFailedHold(long seed) {
         assertThat(Simulation.run(new Core(), seed).violation()).isEmpty();

@@ -145,9 +145,14 @@ public final class GroupRules {
                         beat.mirrors().stream().anyMatch(m -> m.volume().equals(volume.name())));
     }
 
-    /** Whether the peer has no diverged writes. If it has some, the group is not resumed without an operator (I4). */
-    public static boolean hasNothingAlone(Beat beat) {
-        return beat.mirrors().stream().noneMatch(m -> m.sync() == Sync.SOLO);
+    /**
+     * Whether the peer has no diverged writes. If it has some, the group is not resumed without an operator (I4). Those of
+     * a spare do not count once a later owner has served and defined the group without them.
+     */
+    public static boolean hasNothingAlone(GroupDefinition group, Beat beat) {
+        return beat.mirrors().stream()
+                .filter(m -> m.sync() == Sync.SOLO)
+                .allMatch(m -> group.isSpare(beat.from()) && m.claim().generation() < group.generation());
     }
 
     /** The id of the claim offered to {@code to}. It is the same after a restart, because mirrors may have recorded it. */

@@ -55,7 +55,7 @@ public final class MemberStatus {
 
     private static String waitsToResume(Member me, GroupState journal, Memory memory) {
         Optional<Beat> diverged = memory.liveness().heartbeats().values().stream()
-                .filter(beat -> !GroupRules.hasNothingAlone(beat))
+                .filter(beat -> !GroupRules.hasNothingAlone(journal.definition().orElseThrow(), beat))
                 .findFirst();
         if (diverged.isPresent()) {
             return "for an operator: split brain, " + diverged.get().from() + " has writes that " + me.self()

@@ -133,7 +133,21 @@ class GroupClaimsTest {
         assertThat(afterBoot(holds, told(Sample.mirror(Sync.LOST, Optional.empty())), 2))
                 .containsExactly(new Conclusion.Confirmed());
         assertThat(afterBoot(holds, told(), 2)).isEmpty();
-        assertThat(GroupRules.hasNothingAlone(told(Sample.mirror(Sync.SOLO, Optional.empty()))))
+        assertThat(GroupRules.hasNothingAlone(Sample.group(), told(Sample.mirror(Sync.SOLO, Optional.empty()))))
+                .isFalse();
+    }
+
+    @Test
+    void divergedWritesHoldNothingUpOnlyOnASpareOfALaterOwner() {
+        Beat divergedUnderTheFirstClaim = told(Sample.mirror(Sync.SOLO, Optional.empty()));
+        GroupDefinition spare = Sample.members("a", "b", "c").withReplicas(List.of("a", "c"));
+        GroupDefinition standby = spare.withReplicas(List.of("a", "b"));
+
+        assertThat(GroupRules.hasNothingAlone(spare.under(2), divergedUnderTheFirstClaim))
+                .isTrue();
+        assertThat(GroupRules.hasNothingAlone(spare.under(1), divergedUnderTheFirstClaim))
+                .isFalse();
+        assertThat(GroupRules.hasNothingAlone(standby.under(2), divergedUnderTheFirstClaim))
                 .isFalse();
     }
 

@@ -165,7 +165,7 @@ public final class ElectionMachine {
      * diverged writes, because voters without a replica must not outvote that peer.
      */
     public long confirmations(Claim highest) {
-        if (!liveness.heartbeats().stream().allMatch(GroupRules::hasNothingAlone)) {
+        if (!liveness.heartbeats().stream().allMatch(beat -> GroupRules.hasNothingAlone(context.definition(), beat))) {
             return 0;
         }
         Stream<String> confirming = liveness.heartbeats().stream()
