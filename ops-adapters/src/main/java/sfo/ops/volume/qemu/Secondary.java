@@ -32,6 +32,8 @@ final class Secondary {
 
     /** Within which its daemon closes an export, or never will. */
     private static final Duration STOP = Duration.ofSeconds(1);
+    /** The same during a resync, when a busy disk may delay it and the {@link OlderCopy} would end with the daemon. */
+    private static final Duration STOP_DURING_RESYNC = Duration.ofSeconds(10);
 
     private Secondary() {}
 
@@ -92,12 +94,15 @@ final class Secondary {
 
     /**
      * Nobody writes to it any more. QEMU hangs for ever if the connection of a primary breaks off as it says hello, and the
-     * export is closed then: such a daemon is killed. A replica's holds nothing that is not in its file.
+     * export is closed then: such a daemon is killed. A replica's holds nothing but the older state of a resync.
      */
     static void stopExport(QemuVolume side, Call call) throws HostException {
         if (side.coreDaemon.running()) {
+            boolean resyncing = side.record()
+                    .filter(record -> record.sync() == Sync.INCONSISTENT)
+                    .isPresent();
             try {
-                side.core.stopExport(Call.within(STOP));
+                side.core.stopExport(Call.within(resyncing ? STOP_DURING_RESYNC : STOP));
             } catch (HostException hangs) {
                 LOG.warn("Killing the storage daemon of {}/{}: {}", side.group, side.name, hangs.getMessage());
                 side.coreDaemon.kill(call);

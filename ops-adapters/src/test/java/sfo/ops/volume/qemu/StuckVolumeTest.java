@@ -5,7 +5,9 @@ import static sfo.ops.volume.qemu.MirrorRig.GROUP;
 import static sfo.ops.volume.qemu.MirrorRig.call;
 import static sfo.ops.volume.qemu.MirrorRig.claim;
 
+import java.time.Instant;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -15,10 +17,11 @@ import sfo.ops.volume.VolumeHealth.Symptom;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.protocol.model.Fault;
 import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 import sfo.testing.HostTest;
 
-/** The diagnosis of a volume that could not be released. */
+/** When a storage daemon that does not respond is killed. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ResourceLock("mounts")
 @HostTest
@@ -47,6 +50,33 @@ class StuckVolumeTest {
 
             health.killHung(call());
             assertThat(daemon.running()).isFalse();
+        } finally {
+            rig.end();
+        }
+    }
+
+    @Test
+    void waitsForASlowDaemonThatMayHoldTheOlderState() throws Exception {
+        MirrorRig rig = new MirrorRig();
+        try {
+            Volume volume = rig.a.volume(Volume.FileSystem.EXT4);
+            rig.serving(volume, claim(1, "a"));
+            rig.a.unmount(volume, claim(1, "a"));
+            rig.b.mirror.with(GROUP, volume.name(), side -> {
+                side.save(side.needRecord().in(Sync.INCONSISTENT, Instant.now()));
+                long pid = side.coreDaemon.pid().orElseThrow();
+                rig.exec.need(
+                        call(),
+                        "sh",
+                        "-c",
+                        "kill -STOP $0; (sleep 2; kill -CONT $0) >/dev/null 2>&1 &",
+                        String.valueOf(pid));
+
+                Secondary.stopExport(side, call());
+
+                assertThat(side.coreDaemon.running()).isTrue();
+                assertThat(side.core.servesPrimary(call())).isFalse();
+            });
         } finally {
             rig.end();
         }
