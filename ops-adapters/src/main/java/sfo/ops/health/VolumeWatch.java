@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import org.slf4j.Logger;
@@ -11,6 +12,7 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.server.RunFiles;
 import sfo.ops.volume.DiskProbe;
 import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.VolumeHealth.Symptom;
@@ -23,7 +25,7 @@ import sfo.protocol.model.Volume;
 /** Finds the fault of one served volume, from its write probe and from what lies below it. */
 final class VolumeWatch {
     private static final Logger LOG = LoggerFactory.getLogger(VolumeWatch.class);
-    private static final long SAMPLE_MILLIS = 250;
+    private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(250);
 
     final VolumeHealth below;
 
@@ -139,7 +141,7 @@ final class VolumeWatch {
         Optional<Fault> hang;
         below.diagnose(Symptom.STUCK, call); // Samples the disk's progress.
         do {
-            pause();
+            RunFiles.pause(SAMPLE_INTERVAL);
             hang = below.diagnose(Symptom.STUCK, call).filter(Fault::hangs);
         } while (hang.isPresent() && System.nanoTime() - deadline < 0);
         if (hang.isEmpty()) {
@@ -150,15 +152,6 @@ final class VolumeWatch {
             below.killHung(call);
         } else {
             cutOff(hang.get(), call);
-        }
-    }
-
-    private static void pause() throws HostException {
-        try {
-            Thread.sleep(SAMPLE_MILLIS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new HostException("the agent is stopping", e);
         }
     }
 
