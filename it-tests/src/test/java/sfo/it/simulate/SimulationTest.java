@@ -141,7 +141,8 @@ class SimulationTest {
                 5_249_706_012L,
                 6_389_859_568L,
                 4_303_612_724L,
-                5_038_547_943L
+                5_038_547_943L,
+                3_569_454_796L
             })
     void schedulesThatOnceFailedHold(long seed) {
         assertThat(Simulation.run(new Core(), seed).violation()).isEmpty();

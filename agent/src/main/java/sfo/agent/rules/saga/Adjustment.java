@@ -23,7 +23,7 @@ public record Adjustment(List<Step> apply, List<Step> revert) {
         List<Step> apply = to.steps().stream()
                 .filter(step -> from.step(step.id())
                         .map(old -> !isSame(old.resource(), step.resource()))
-                        .orElse(true))
+                        .orElse(!isMirrorOf(step.resource(), from)))
                 .toList();
         List<Step> revert = new ArrayList<>(from.steps().stream()
                 .filter(step -> to.step(step.id()).isEmpty() && !isMirrorOf(step.resource(), to))
@@ -58,7 +58,7 @@ public record Adjustment(List<Step> apply, List<Step> revert) {
         return old.equals(now);
     }
 
-    /** A mirror that came with a hand-over goes on for as long as its volume is served. */
+    /** A mirror that a handover started runs as long as its volume is served, so neither a change nor its rollback touches it. */
     private static boolean isMirrorOf(Resource resource, Plan to) {
         return resource instanceof MirroredVolume mirror
                 && to.steps().stream()

@@ -309,6 +309,9 @@ class PlannerTest {
         Adjustment change = Adjustment.between(handedOver, wanted);
         assertThat(change.apply()).extracting(Step::id).containsExactly("network.lease.fo0");
         assertThat(change.revert()).isEmpty();
+        Adjustment rollback = Adjustment.between(wanted, handedOver);
+        assertThat(rollback.apply()).as("the mirror would need the standby").isEmpty();
+        assertThat(rollback.revert()).extracting(Step::id).containsExactly("network.lease.fo0");
         Plan bare = Planner.plan(
                 input(Sample.with(GROUP.interfaces(), List.of(), List.of()), claim, List.of(), Optional.empty()));
         assertThat(Adjustment.between(handedOver, bare).revert())
