@@ -402,6 +402,13 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
         } else if (act instanceof SagaEffect.TellPermitStored a) {
             parent.tell(new Told.PermitStored(saga, a.permit()));
         } else if (act instanceof SagaEffect.TellAdjusted a) {
+            if (a.result().rollbackFailed()) {
+                context.getLog()
+                        .error(
+                                "{}: part of a failed change may be in effect: {}",
+                                saga,
+                                a.result().error());
+            }
             asked.ifPresent(adjust -> parent.tell(new Told.Adjusted(saga, adjust.id(), a.result(), state)));
             asked = Optional.empty();
         } else if (act instanceof SagaEffect.TellEnded) {

@@ -5,6 +5,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import sfo.agent.failover.StepRunner.Outcome;
 import sfo.agent.rules.saga.AdjustResult;
 import sfo.agent.rules.saga.Adjustment;
@@ -22,17 +24,28 @@ final class PlanChange {
     static CompletionStage<AdjustResult> run(
             StepRunner runner, String saga, SagaState state, SagaEvent.AdjustIntended intent) {
         Map<String, Facts> before = before(state, intent);
-        return change(runner, saga, state.plan(), intent.plan(), before)
+        return apply(runner, saga, state.plan(), intent.plan())
+                .thenCompose(error -> error.isEmpty()
+                        ? remove(runner, saga, state.plan(), intent.plan(), before)
+                        : CompletableFuture.completedFuture(error))
                 .thenCompose(error -> error.isEmpty()
                         ? CompletableFuture.completedFuture(AdjustResult.APPLIED)
                         : back(runner, saga, state, intent, error));
     }
 
-    /** Restores the previous plan after the error {@code why}. */
+    /**
+     * Restores the previous plan after the error {@code why}. It removes the added resources even if a previous one cannot
+     * be restored, because no later release knows them.
+     */
     static CompletionStage<AdjustResult> back(
             StepRunner runner, String saga, SagaState state, SagaEvent.AdjustIntended intent, String why) {
-        return change(runner, saga, intent.plan(), state.plan(), before(state, intent))
-                .thenApply(error -> AdjustResult.afterRollback(why, error));
+        return apply(runner, saga, intent.plan(), state.plan())
+                .thenCompose(notRestored -> remove(runner, saga, intent.plan(), state.plan(), before(state, intent))
+                        .thenApply(notRemoved -> AdjustResult.afterRollback(
+                                why,
+                                Stream.of(notRestored, notRemoved)
+                                        .filter(error -> !error.isEmpty())
+                                        .collect(Collectors.joining("; ")))));
     }
 
     private static Map<String, Facts> before(SagaState state, SagaEvent.AdjustIntended intent) {
@@ -41,9 +54,7 @@ final class PlanChange {
         return before;
     }
 
-    private static CompletionStage<String> change(
-            StepRunner runner, String saga, Plan from, Plan to, Map<String, Facts> before) {
-        Adjustment adjustment = Adjustment.between(from, to);
+    private static CompletionStage<String> apply(StepRunner runner, String saga, Plan from, Plan to) {
         CompletionStage<String> sofar = CompletableFuture.completedFuture("");
         InterfaceRestart restart = InterfaceRestart.between(from, to);
         for (Step step : restart.close()) {
@@ -52,7 +63,13 @@ final class PlanChange {
         for (Step step : restart.apply()) {
             sofar = then(sofar, step, () -> runner.apply(saga, step));
         }
-        for (Step step : adjustment.revert()) {
+        return sofar;
+    }
+
+    private static CompletionStage<String> remove(
+            StepRunner runner, String saga, Plan from, Plan to, Map<String, Facts> before) {
+        CompletionStage<String> sofar = CompletableFuture.completedFuture("");
+        for (Step step : Adjustment.between(from, to).revert()) {
             Facts facts = before.getOrDefault(step.id(), Facts.NOTHING);
             sofar = then(sofar, step, () -> runner.revert(saga, step, facts));
         }

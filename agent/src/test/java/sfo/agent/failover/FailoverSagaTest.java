@@ -182,6 +182,23 @@ class FailoverSagaTest {
         assertThat(host.changes()).startsWith("revert more", "revert open");
     }
 
+    @Test
+    void rollbackRemovesAddedResourcesEvenIfItCannotRestoreOthers() {
+        ActorRef<Command> actor = start("boot");
+        open(actor, Kind.FAILOVER, ONE, TWO, OPEN, step("old"));
+        assertThat(ended().ended().orElseThrow().outcome()).isEqualTo(Outcome.DONE);
+        host.failing.put("apply second", 1);
+        host.failing.put("apply old", 1);
+        host.there.remove("old");
+
+        actor.tell(new FailoverSaga.Submit(
+                new SagaRequest.Adjust("change", plan(ONE, TWO, OPEN, step("first"), step("second")))));
+
+        assertThat(awaitTold(Told.Adjusted.class).result().rollbackFailed()).isTrue();
+        assertThat(host.changes()).containsSubsequence("apply first", "apply old", "revert first");
+        assertThat(host.there).containsExactlyInAnyOrder("one", "two", "open");
+    }
+
     /** It served, and its agent ended while something was added to that. */
     private void changing(String added) {
         List<SagaEvent> log = intended(Kind.FAILOVER, "one", "two", "open", "");

@@ -184,11 +184,16 @@ final class Hands {
                             checkReplaced(step);
                             return act(step, true);
                         }
-                        part.gated &= !(step.resource() instanceof Resource.IsolationLease);
-                        return undo(step, Facts.NOTHING);
+                        return remove(step);
                     },
                     done);
         });
+    }
+
+    /** Takes a resource away while the group is served. */
+    String remove(Step step) {
+        part.gated &= !(step.resource() instanceof Resource.IsolationLease);
+        return undo(step, Facts.NOTHING);
     }
 
     /** Applies a step of the served plan again, unless the saga has turned back meanwhile. */

@@ -139,35 +139,32 @@ final class Saga {
         });
     }
 
-    /** Step by step, the new ones first; {@code then} is told the first error, or nothing. */
-    private void change(Plan from, Plan to, Hands.Done then) {
-        Adjustment adjustment = Adjustment.between(from, to);
+    /** Applies the steps that are new or changed; {@code then} is told the first error, or nothing. */
+    private void apply(Plan from, Plan to, Hands.Done then) {
         InterfaceRestart restart = InterfaceRestart.between(from, to);
         Deque<Step> apply = new ArrayDeque<>(restart.apply());
-        Deque<Step> revert = new ArrayDeque<>(adjustment.revert());
         if (restart.close().isEmpty()) {
-            changeNext(apply, revert, then);
+            changeNext(apply, false, then);
             return;
         }
-        changeNext(new ArrayDeque<>(), new ArrayDeque<>(restart.close()), error -> {
+        changeNext(new ArrayDeque<>(restart.close()), true, error -> {
             if (error.isEmpty()) {
-                changeNext(apply, revert, then);
+                changeNext(apply, false, then);
             } else {
                 then.error(error);
             }
         });
     }
 
-    private void changeNext(Deque<Step> apply, Deque<Step> revert, Hands.Done then) {
-        boolean away = apply.isEmpty();
-        Step next = away ? revert.poll() : apply.poll();
+    private void changeNext(Deque<Step> steps, boolean away, Hands.Done then) {
+        Step next = steps.poll();
         if (next == null) {
             part.node.later(1, () -> then.error(""));
             return;
         }
         part.hands.adjust(id, next, away, error -> {
             if (error.isEmpty()) {
-                changeNext(apply, revert, then);
+                changeNext(steps, away, then);
             } else {
                 then.error(error);
             }
@@ -175,13 +172,34 @@ final class Saga {
     }
 
     private void adjusted(Plan from, Plan to) {
-        change(from, to, error -> {
+        Hands.Done over = error -> {
             if (error.isEmpty()) {
                 take(new SagaInput.AdjustOver(AdjustResult.APPLIED));
             } else {
-                change(to, from, again -> take(new SagaInput.AdjustOver(AdjustResult.afterRollback(error, again))));
+                adjustedBack(to, from, error);
+            }
+        };
+        apply(from, to, error -> {
+            if (error.isEmpty()) {
+                changeNext(new ArrayDeque<>(Adjustment.between(from, to).revert()), true, over);
+            } else {
+                over.error(error);
             }
         });
+    }
+
+    /** What the rollback cannot remove is reported, and the simulated operator removes it. */
+    private void adjustedBack(Plan from, Plan to, String why) {
+        List<Step> added = Adjustment.between(from, to).revert();
+        apply(
+                from,
+                to,
+                notRestored -> changeNext(new ArrayDeque<>(added), true, notRemoved -> {
+                    if (!notRemoved.isEmpty()) {
+                        added.forEach(part.hands::remove);
+                    }
+                    take(new SagaInput.AdjustOver(AdjustResult.afterRollback(why, notRestored + notRemoved)));
+                }));
     }
 
     /** As the agent's periodic probe, for the interface only: repairs it, and then reports the state. */
@@ -305,6 +323,8 @@ final class Saga {
                         || event instanceof SagaEvent.TurnedBack
                         || event instanceof SagaEvent.StepFailed
                         || event instanceof SagaEvent.InverseFailed
+                        || event instanceof SagaEvent.AdjustIntended
+                        || event instanceof SagaEvent.AdjustEnded
                         || event instanceof SagaEvent.Permitted
                         || event instanceof SagaEvent.HandOverEnded
                         || event instanceof SagaEvent.UndoGivenUp
@@ -327,6 +347,7 @@ final class Saga {
                         + (event instanceof SagaEvent.StepFailed f ? " " + f.step() + ": " + f.why() : "")
                         + (event instanceof SagaEvent.InverseFailed f ? " " + f.step() + ": " + f.why() : "")
                         + (event instanceof SagaEvent.Ended e ? " " + e.outcome() : "")
+                        + (event instanceof SagaEvent.AdjustEnded a && !a.done() ? ": " + a.why() : "")
                         + (event instanceof SagaEvent.HandOverEnded h ? " opened=" + h.opened() : "");
     }
 
@@ -360,10 +381,7 @@ final class Saga {
         } else if (act instanceof SagaEffect.Adjust) {
             adjusted(state.plan(), state.adjusting().orElseThrow().plan());
         } else if (act instanceof SagaEffect.AdjustBack a) {
-            change(
-                    state.adjusting().orElseThrow().plan(),
-                    state.plan(),
-                    error -> take(new SagaInput.AdjustOver(AdjustResult.afterRollback(a.why(), error))));
+            adjustedBack(state.adjusting().orElseThrow().plan(), state.plan(), a.why());
         } else if (act instanceof SagaEffect.TellAdjusted a) {
             asked.ifPresent(order -> part.take(new Input.SagaAdjusted(id, order.id(), a.result())));
             asked = Optional.empty();

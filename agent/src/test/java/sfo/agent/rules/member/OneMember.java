@@ -156,9 +156,13 @@ public final class OneMember {
 
     /** Ends the pending adjustment of the serving saga. An empty error means success. */
     public OneMember adjusted(String saga, String error) {
+        return adjusted(saga, AdjustResult.of(error));
+    }
+
+    public OneMember adjusted(String saga, AdjustResult result) {
         ChangeState.Adjusting stage =
                 (ChangeState.Adjusting) memory.operation().orElseThrow().stage();
-        return on(new Input.SagaAdjusted(saga, stage.id(), AdjustResult.of(error)));
+        return on(new Input.SagaAdjusted(saga, stage.id(), result));
     }
 
     public OneMember ended(String saga, SagaState how) {

@@ -75,10 +75,19 @@ final class ResourceChange {
             if (state.target().former().isEmpty()) {
                 restoreQuorumSettings();
             }
-            operation.finish(Answer.of(
-                    ExitCode.ROLLED_BACK,
-                    "the change was rolled back and the group is served as before: " + result.error()));
+            operation.finish(failure(result));
         }
+    }
+
+    private static Answer failure(AdjustResult result) {
+        return result.rollbackFailed()
+                ? Answer.of(
+                        ExitCode.NEEDS_ATTENTION,
+                        "the change failed, and part of it may be in effect: " + result.error()
+                                + ". Correct the cause, then run the command again")
+                : Answer.of(
+                        ExitCode.ROLLED_BACK,
+                        "the change was rolled back and the group is served as before: " + result.error());
     }
 
     /** Safe at any time, because every voter that knows both settings also votes under the old ones. */

@@ -463,6 +463,14 @@ class ChangeMachineTest {
     }
 
     @Test
+    void changeWhoseRollbackFailsNeedsAttention() {
+        OneMember a = OneMember.serving("a", GROUP, A1).wants(change(BARE));
+        a.adjusted("files-1", AdjustResult.afterRollback("smbd: no", "ganesha: no"));
+        assertThat(a.events()).isEmpty();
+        assertThat(a.answer().exit()).isEqualTo(ExitCode.NEEDS_ATTENTION);
+    }
+
+    @Test
     void rejectsChangeThatIsInvalidOrOnWrongAppliance() {
         OneMember a = OneMember.serving("a", GROUP, A1);
         a.wants(new OperatorRequest.Change(
