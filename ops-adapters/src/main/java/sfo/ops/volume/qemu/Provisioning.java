@@ -3,6 +3,7 @@ package sfo.ops.volume.qemu;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.Backing;
@@ -47,7 +48,17 @@ final class Provisioning {
         backing.check();
         needNoOtherVolume(mirror, side, backing.path());
         if (!wipe) {
+            needEmpty(call);
+        }
+    }
+
+    /** An operator who believes that this is the replica's disk also learns why it was not recognized. */
+    private void needEmpty(Call call) throws HostException {
+        try {
             guard.needEmpty(call);
+        } catch (HostException hasData) {
+            Optional<String> fault = side.record().flatMap(record -> guard.fault(call));
+            throw fault.isEmpty() ? hasData : new HostException(fault.get() + "; " + hasData.getMessage(), hasData);
         }
     }
 
