@@ -3,6 +3,7 @@ package sfo.it.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import sfo.testing.LongTest;
 
@@ -36,6 +37,12 @@ class DiskSafetyIT extends AdminScenario {
         lab.boot("b");
         shell("b", "ln -sf " + foreign + " /srv/disk");
         lab.startAgent("b");
+        // Heartbeats can pause until b has rejoined the cluster, and a then forgets what b has reported.
+        sfo.await(
+                "b",
+                "b has rejoined",
+                LIMIT,
+                status -> status.path("members").findValuesAsText("state").equals(List.of("up", "up")));
         awaitReason("a", "MIRROR-FAILED");
         assertThat(expect(3, "b", "check demo").codes()).contains("MIRROR-UNFIT");
         expect(3, "a", "cdp resync demo/v");
@@ -45,8 +52,11 @@ class DiskSafetyIT extends AdminScenario {
         expect(0, "a", "group replace demo b b --backing v=" + second);
         awaitMirrors("a", "b");
         expect(0, "a", "group replace demo b b --wipe --backing v=" + foreign);
-        sfo.awaitDone("b", LIMIT, "check", "demo");
+        // The end of one link cuts the group's other links, which takes a few seconds to show. This write waits for
+        // that.
+        shell("a", "echo >/srv/sfo/demo/tank/data/probe; sync -f /srv/sfo/demo/tank");
         awaitMirrors("a", "b");
+        sfo.awaitDone("b", LIMIT, "check", "demo");
 
         shell("b", "truncate -s +32M " + image("b"));
         withoutA();
