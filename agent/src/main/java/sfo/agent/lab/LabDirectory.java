@@ -80,8 +80,8 @@ final class LabDirectory implements AutoCloseable {
     private static void removeStale(Path parent) throws IOException {
         try (DirectoryStream<Path> folders = Files.newDirectoryStream(parent, PREFIX + "*")) {
             for (Path folder : folders) {
-                Optional<String> owner = read(folder.resolve(OWNER));
-                // without an owner it is just being made, or not ours
+                Optional<String> owner = read(folder.resolve(OWNER)).filter(line -> line.endsWith("\n"));
+                // Without a complete owner line, it is still being created or is not ours.
                 if (owner.isPresent() && alive(owner.get()).isEmpty()) {
                     System.err.println("removing the leftovers of a killed lab in " + folder);
                     new LabDirectory(folder, false).close();
