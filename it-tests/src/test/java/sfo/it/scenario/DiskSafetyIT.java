@@ -52,8 +52,7 @@ class DiskSafetyIT extends AdminScenario {
         expect(0, "a", "group replace demo b b --backing v=" + second);
         awaitMirrors("a", "b");
         expect(0, "a", "group replace demo b b --wipe --backing v=" + foreign);
-        // The end of one link cuts the group's other links, which takes a few seconds to show. This write waits for
-        // that.
+        // The end of one link cuts the group's other links. This write waits until the status shows that.
         shell("a", "echo >/srv/sfo/demo/tank/data/probe; sync -f /srv/sfo/demo/tank");
         awaitMirrors("a", "b");
         sfo.awaitDone("b", LIMIT, "check", "demo");

@@ -55,6 +55,7 @@ class NetworkFaultsIT extends AdminScenario {
         awaitState("a", "NORMAL");
         assertThat(List.of(smbReads("s"), nfsReads("n"))).containsOnly(true);
 
+        Thread.sleep(2_000); // The agent reuses the result of a duplicate-address check for this long.
         onSwitch("ip addr add " + Lab.ADDRESS + "/32 dev br0");
         recreateNic();
         sfo.await(
