@@ -6,15 +6,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import sfo.agent.rules.alert.AlertTracker;
+import sfo.protocol.control.Views;
 
 /** Gives an appliance time to connect after this agent has started, or after that appliance has joined. */
 final class Arrivals {
     private final Map<String, Long> listedAt = new HashMap<>();
     private final Set<String> seenUp = new HashSet<>();
 
-    void onObserved(List<String> appliances, List<String> down, long millis) {
-        appliances.forEach(appliance -> listedAt.putIfAbsent(appliance, millis));
-        appliances.stream().filter(appliance -> !down.contains(appliance)).forEach(seenUp::add);
+    /** An appliance that is joining has not arrived: it is absent again if it forms a cluster that this agent must join. */
+    void onObserved(List<Views.MemberView> members, List<String> down, long millis) {
+        for (Views.MemberView member : members) {
+            listedAt.putIfAbsent(member.appliance(), millis);
+            if (!down.contains(member.appliance()) && !member.state().equals("joining")) {
+                seenUp.add(member.appliance());
+            }
+        }
     }
 
     boolean isAwaited(String appliance, long millis) {

@@ -34,7 +34,6 @@ import sfo.agent.rules.alert.Observation;
 import sfo.config.load.Monitoring;
 import sfo.config.load.Settings;
 import sfo.ops.exec.Exec;
-import sfo.protocol.control.Views;
 import sfo.protocol.peer.SharedSettings;
 
 /**
@@ -180,12 +179,7 @@ public final class Monitor implements AlertOperations, AutoCloseable {
         fingerprint = now;
         observed = millis();
         latest = Optional.of(seen);
-        arrivals.onObserved(
-                seen.status().members().stream()
-                        .map(Views.MemberView::appliance)
-                        .toList(),
-                seen.down(),
-                observed);
+        arrivals.onObserved(seen.status().members(), seen.down(), observed);
         conditions = rules.conditions(seen).stream()
                 .filter(alert ->
                         alert.kind() != Alert.Kind.APPLIANCE_DOWN || !arrivals.isAwaited(alert.subject(), observed))

@@ -3,7 +3,9 @@ package sfo.agent.monitor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import sfo.protocol.control.Views;
 
 class ArrivalsTest {
     private static final long HOUR = 3_600_000;
@@ -12,8 +14,8 @@ class ArrivalsTest {
 
     @Test
     void awaitsAnApplianceThatHasJustJoined() {
-        arrivals.onObserved(List.of("a"), List.of(), 0);
-        arrivals.onObserved(List.of("a", "w"), List.of("w"), HOUR);
+        arrivals.onObserved(List.of(member("a", "up")), List.of(), 0);
+        arrivals.onObserved(List.of(member("a", "up"), member("w", "absent")), List.of("w"), HOUR);
 
         assertThat(arrivals.isAwaited("w", HOUR + 29_000)).isTrue();
         assertThat(arrivals.isAwaited("w", HOUR + 30_000)).isFalse();
@@ -21,9 +23,21 @@ class ArrivalsTest {
 
     @Test
     void doesNotAwaitOneThatWasUp() {
-        arrivals.onObserved(List.of("a"), List.of(), 0);
-        arrivals.onObserved(List.of("a"), List.of("a"), 1_000);
+        arrivals.onObserved(List.of(member("a", "up")), List.of(), 0);
+        arrivals.onObserved(List.of(member("a", "unreachable")), List.of("a"), 1_000);
 
         assertThat(arrivals.isAwaited("a", 1_000)).isFalse();
+    }
+
+    @Test
+    void awaitsOneThatWasOnlyLookingForACluster() {
+        arrivals.onObserved(List.of(member("a", "joining")), List.of(), 0);
+        arrivals.onObserved(List.of(member("a", "absent")), List.of("a"), 1_000);
+
+        assertThat(arrivals.isAwaited("a", 1_000)).isTrue();
+    }
+
+    private static Views.MemberView member(String name, String state) {
+        return new Views.MemberView(name, "akka://" + name, state, false, false, Optional.empty(), false);
     }
 }

@@ -65,6 +65,10 @@ class AlertsIT {
             assertThat(get(http, "/healthz")).isEqualTo("ok\n");
             assertThat(pair.b.must("alert", "list").json()).isEmpty();
 
+            assertThat(alerts)
+                    .as("alerts before the power cut: %s", pair.b.endOfLog())
+                    .noneMatch(alert -> alert.path("kind").asText().equals("APPLIANCE_DOWN"));
+
             pair.cutPower(pair.a);
             JsonNode down = awaitAlert(pair, "FIRING", "a is down");
             assertThat(down.path("detail").asText()).contains("would proceed and lose no write");
