@@ -230,6 +230,9 @@ class AutoIT {
         lab.powerOn("a");
         sfo.awaitMirrors("b", "a", LIMIT);
         awaitWaiting("b", "h-sync");
+        assertThat(inside("b", "ls " + VOLUME + "/data"))
+                .as("moved files stay away")
+                .doesNotContain(".bin");
         inside(
                 "b",
                 "cd " + VOLUME

@@ -254,6 +254,8 @@ final class Copying {
                 String gone = absolute(side.resolve(service.path()), same);
                 run(List.of("xargs", "--null", "rm", "--force", "--"), gone, call);
             }
+            // Otherwise a failover can bring back files that the history reports as moved.
+            run(List.of("xargs", "--null", "sync", "--"), parents(from, same), call);
         }
         long bytes = same.stream().mapToLong(Seen::bytes).sum();
         return new Moved(same.size(), bytes, files.size() - same.size());
@@ -261,6 +263,14 @@ final class Copying {
 
     private static String absolute(Path folder, List<Seen> files) {
         return files.stream().map(f -> folder + "/" + f.path()).collect(Collectors.joining("\0"));
+    }
+
+    private static String parents(Path folder, List<Seen> files) {
+        return files.stream()
+                .map(file -> folder + "/" + file.path())
+                .map(path -> path.substring(0, path.lastIndexOf('/')))
+                .distinct()
+                .collect(Collectors.joining("\0"));
     }
 
     private List<Seen> unchanged(Path folder, List<Seen> files, Call call) throws HostException {
