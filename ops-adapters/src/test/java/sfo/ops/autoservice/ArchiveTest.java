@@ -183,11 +183,12 @@ class ArchiveTest {
         script("sync", "echo 'Input/output error' >&2; exit 1");
         assertThatThrownBy(() -> tier(transport)).hasMessageContaining("Input/output error");
         assertThat(source).exists();
-        script("sync", "printf '%s\\n' \"$@\" > " + dir + "/flushed");
+        script("sync", "printf '%s\\n' \"$@\" | grep -vx -- -- >> " + dir + "/flushed");
         assertThat(tier(transport)).isEqualTo(1);
         assertThat(Files.readAllLines(dir.resolve("flushed")))
                 .map(Path::of)
-                .containsExactlyInAnyOrder(archived(""), archived("in"), archived("in/scan"));
+                .containsExactlyInAnyOrder(archived(""), archived("in"), archived("in/scan"), source.getParent())
+                .endsWith(source.getParent());
     }
 
     @ParameterizedTest
