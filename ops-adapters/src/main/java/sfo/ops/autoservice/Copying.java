@@ -255,10 +255,20 @@ final class Copying {
                 run(List.of("xargs", "--null", "rm", "--force", "--"), gone, call);
             }
             // Otherwise a failover can bring back files that the history reports as moved.
-            run(List.of("xargs", "--null", "sync", "--"), parents(from, same), call);
+            flush(parents(from, same), call);
         }
         long bytes = same.stream().mapToLong(Seen::bytes).sum();
         return new Moved(same.size(), bytes, files.size() - same.size());
+    }
+
+    /** Skips a directory that a client has removed since it became empty. */
+    private void flush(String directories, Call call) throws HostException {
+        Exec.Output output = exec.run(call, List.of("xargs", "--null", "sync", "--"), directories);
+        boolean onlyRemoved = !output.err().isBlank()
+                && output.err().lines().allMatch(line -> line.endsWith(": No such file or directory"));
+        if (!output.ok() && !onlyRemoved) {
+            throw Rsync.failure("sync", output);
+        }
     }
 
     private static String absolute(Path folder, List<Seen> files) {

@@ -150,6 +150,23 @@ class ArchiveTest {
     }
 
     @Test
+    void succeedsIfAClientRemovesTheEmptiedDirectory() throws Exception {
+        Path source = write("tank/in/scan", "new");
+        script("rm", Exec.find("rm").orElseThrow() + " \"$@\" && rmdir " + source.getParent());
+        assertThat(tier("local")).isEqualTo(1);
+        assertThat(source.getParent()).doesNotExist();
+        assertThat(archived("in/scan")).hasContent("new");
+    }
+
+    @Test
+    void failsIfTheRemovalCannotBeFlushed() throws Exception {
+        write("tank/in/scan", "new");
+        script("sync", "case \"$*\" in */tank/in*) echo 'Input/output error' >&2; exit 1;; esac");
+        assertThatThrownBy(() -> tier("local")).hasMessageContaining("Input/output error");
+        assertThat(archived("in/scan")).hasContent("new");
+    }
+
+    @Test
     void repeatsAnInterruptedRunWithoutDuplicates() throws Exception {
         write("archive/scan", "old");
         write("tank/scan", "new");
