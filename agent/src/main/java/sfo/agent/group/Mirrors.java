@@ -147,7 +147,7 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
     private void provision(MirrorMessage request, Volume volume) {
         tasks.provision(request, volume).thenAccept(error -> {
             error.ifPresent(
-                    why -> LOG.warn("cannot create the replica of {}/{}: {}", request.group(), volume.name(), why));
+                    why -> LOG.warn("cannot prepare the replica of {}/{}: {}", request.group(), volume.name(), why));
             changed(request.group());
         });
     }
