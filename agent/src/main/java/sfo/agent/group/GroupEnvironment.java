@@ -37,7 +37,8 @@ public record GroupEnvironment(
         BooleanSupplier storable,
         BiConsumer<Hello.GroupClaim, Boolean> known,
         Supplier<Map<Path, Instant>> expiries,
-        Reserve reserve) {
+        Reserve reserve,
+        ReplicaChecksums checksums) {
 
     public interface Reserve {
         /** Frees the space if the disk is full. */

@@ -34,7 +34,6 @@ import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.readiness.AccountRules;
 import sfo.config.load.Settings;
 import sfo.ops.api.Call;
-import sfo.ops.api.HostException;
 import sfo.protocol.control.Views.StorageView;
 import sfo.protocol.control.Views.SurveyView;
 import sfo.protocol.events.RegistryEvent;
@@ -89,9 +88,6 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
             MirrorMessage request,
             CompletableFuture<MirrorMessage.ReplicaCreated> reply) {}
 
-    /** Asks a peer for checksums of its side of a mirror. A peer may never answer. */
-    record AskSums(String appliance, MirrorMessage.AskSums question, CompletableFuture<List<Long>> reply) {}
-
     /** For whoever runs the auto-services of groups that are served here. */
     public record ToServices(Services.Command command) {}
 
@@ -114,7 +110,6 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     private final Map<String, ActorRef<GroupMember.Command>> members = new HashMap<>();
     private final Map<String, CompletableFuture<MirrorMessage.ReplicaCreated>> replicas = new HashMap<>();
     private final Map<String, CompletableFuture<SurveyView>> surveys = new HashMap<>();
-    private final Map<String, CompletableFuture<List<Long>>> sums = new HashMap<>();
 
     public static Behavior<Object> create(GroupEnvironment around) {
         return Behaviors.setup(context -> new Groups(context, around));
@@ -128,7 +123,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
         // who only votes has none
         this.mirrors = around.settings().witness()
                 ? context.getSystem().ignoreRef()
-                : context.spawn(Mirrors.create(around, this::peersSums), "mirrors");
+                : context.spawn(Mirrors.create(around), "mirrors");
         this.services = around.settings().witness()
                 ? context.getSystem().ignoreRef()
                 : context.spawn(
@@ -141,7 +136,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                                         around.self(),
                                         around.host().mirror()::state,
                                         around.host().mirror()::sums,
-                                        this::peersSums,
+                                        around.checksums(),
                                         around.host().mirror()::verification),
                                 Clock.systemUTC()),
                         "services");
@@ -183,9 +178,10 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                 .onCommand(
                         MirrorMessage.ReplicaCreated.class,
                         (known, m) -> Effect().none().thenRun(s -> replicaCreated(m)))
-                .onCommand(AskSums.class, (known, c) -> Effect().none().thenRun(s -> askSums(c)))
                 .onCommand(
-                        MirrorMessage.Sums.class, (known, m) -> Effect().none().thenRun(s -> summed(m)))
+                        MirrorMessage.Sums.class,
+                        (known, m) ->
+                                Effect().none().thenRun(s -> around.checksums().onAnswer(m)))
                 .onCommand(
                         MirrorMessage.class,
                         (known, m) -> Effect().none().thenRun(s -> mirrors.tell(new Mirrors.PeerSays(m))))
@@ -328,31 +324,6 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                 replicas.remove(m.from() + " " + m.group() + " " + m.volume());
         if (asked != null) {
             asked.complete(m);
-        }
-    }
-
-    /** On any thread. */
-    private CompletionStage<List<Long>> peersSums(
-            String appliance, String group, Volume volume, long first, int count) {
-        CompletableFuture<List<Long>> reply = new CompletableFuture<>();
-        String id = UUID.randomUUID().toString();
-        self.tell(new AskSums(
-                appliance, new MirrorMessage.AskSums(around.self(), group, volume, id, first, count), reply));
-        return reply;
-    }
-
-    private void askSums(AskSums c) {
-        sums.values().removeIf(CompletableFuture::isDone);
-        sums.put(c.question().id(), c.reply());
-        around.peers().tell(c.appliance(), c.question());
-    }
-
-    private void summed(MirrorMessage.Sums m) {
-        CompletableFuture<List<Long>> asked = sums.remove(m.id());
-        if (asked != null) {
-            m.refused()
-                    .ifPresentOrElse(
-                            why -> asked.completeExceptionally(new HostException(why)), () -> asked.complete(m.sums()));
         }
     }
 

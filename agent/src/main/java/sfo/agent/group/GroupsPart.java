@@ -42,6 +42,7 @@ public final class GroupsPart implements Part {
     private final Map<String, Boolean> open = new ConcurrentHashMap<>();
     private final Consumer<HelloWatch.Sighting> sightings = this::sighted;
     private volatile @Nullable Detour detour;
+    private volatile @Nullable ReplicaChecksums checksums;
     private volatile @Nullable ActorRef<Object> groups;
     private volatile @Nullable ActorRef<Backups.Command> backups;
 
@@ -79,6 +80,10 @@ public final class GroupsPart implements Part {
         return runner;
     }
 
+    public ReplicaChecksums checksums() {
+        return there(checksums);
+    }
+
     /** @throws IllegalStateException while there is no actor system */
     public ActorRef<Object> registry() {
         return there(groups);
@@ -98,7 +103,9 @@ public final class GroupsPart implements Part {
 
     @Override
     public void open(AgentContext agent) {
-        detour = new Detour(agent.settings(), agent.helloClient(), agent::system);
+        Detour opened = new Detour(agent.settings(), agent.helloClient(), agent::system);
+        detour = opened;
+        checksums = new ReplicaChecksums(agent.settings().appliance(), new ToPeers(agent, opened)::tell);
     }
 
     @Override
@@ -127,7 +134,8 @@ public final class GroupsPart implements Part {
                 () -> agent.diskFault().isEmpty(),
                 this::known,
                 agent.credentials()::expiries,
-                agent::makeRoom);
+                agent::makeRoom,
+                checksums());
         groups = context.spawn(Groups.create(around), Groups.NAME);
         agent.hellos().remove(sightings); // one that watches outlives this actor system, too
         agent.hellos().add(sightings);

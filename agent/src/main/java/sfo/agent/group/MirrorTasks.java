@@ -30,14 +30,12 @@ final class MirrorTasks {
     private static final Duration BEGIN_TIMEOUT = Duration.ofSeconds(5);
 
     private final GroupEnvironment around;
-    private final PeerSums sums;
 
     /** By target, the replica's answer for which a {@link MirrorTask.Connect} waits. */
     private final Map<Target, CompletableFuture<Optional<String>>> begun = new ConcurrentHashMap<>();
 
-    MirrorTasks(GroupEnvironment around, PeerSums sums) {
+    MirrorTasks(GroupEnvironment around) {
         this.around = around;
-        this.sums = sums;
     }
 
     CompletionStage<MirrorInput> read(String group, List<Volume> volumes) {
@@ -119,7 +117,7 @@ final class MirrorTasks {
 
             @Override
             public List<Long> sums(long first, int count) throws HostException {
-                return sums.need(opened.from(), opened.group(), volume, first, count);
+                return around.checksums().need(opened.from(), opened.group(), volume, first, count);
             }
         };
     }

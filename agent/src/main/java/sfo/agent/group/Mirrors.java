@@ -72,15 +72,14 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
     private final Map<String, ReplicationMemory> groups = new HashMap<>();
     private final Map<String, ActorRef<List<MirrorState>>> members = new HashMap<>();
 
-    static Behavior<Command> create(GroupEnvironment around, PeerSums sums) {
-        return Behaviors.setup(context -> Behaviors.withTimers(timers -> new Mirrors(context, timers, around, sums)));
+    static Behavior<Command> create(GroupEnvironment around) {
+        return Behaviors.setup(context -> Behaviors.withTimers(timers -> new Mirrors(context, timers, around)));
     }
 
-    private Mirrors(
-            ActorContext<Command> context, TimerScheduler<Command> timers, GroupEnvironment around, PeerSums sums) {
+    private Mirrors(ActorContext<Command> context, TimerScheduler<Command> timers, GroupEnvironment around) {
         super(context);
         this.around = around;
-        this.tasks = new MirrorTasks(around, sums);
+        this.tasks = new MirrorTasks(around);
         this.self = context.getSelf();
         this.timers = timers;
         this.growth = context.spawn(GrowthFinisher.create(around), "growth");

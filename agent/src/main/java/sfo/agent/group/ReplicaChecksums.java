@@ -1,22 +1,47 @@
 package sfo.agent.group;
 
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import sfo.ops.api.HostException;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.MirrorMessage;
+import sfo.protocol.peer.PeerMessage;
 
-/** Asks a peer for checksums of its backing, which need not be a replica yet. */
-public final class ReplicaChecksums {
-    private ReplicaChecksums() {}
+/**
+ * Asks peers for checksums of their backing, which need not be a replica yet. It is not an actor, because a resync
+ * continues while the actor system restarts. Thread-safe.
+ */
+public final class ReplicaChecksums implements PeerSums {
+    private final String self;
+    private final BiConsumer<String, PeerMessage> send;
+    private final Map<String, CompletableFuture<List<Long>>> pending = new ConcurrentHashMap<>();
 
-    /** The checksum of the first MiB. The peer may never answer. */
-    public static CompletableFuture<List<Long>> ofFirstPiece(
-            GroupsPart part, String self, String peer, String group, Volume volume) {
+    ReplicaChecksums(String self, BiConsumer<String, PeerMessage> send) {
+        this.self = self;
+        this.send = send;
+    }
+
+    @Override
+    public CompletableFuture<List<Long>> ask(String appliance, String group, Volume volume, long first, int count) {
         CompletableFuture<List<Long>> reply = new CompletableFuture<>();
-        MirrorMessage.AskSums question =
-                new MirrorMessage.AskSums(self, group, volume, UUID.randomUUID().toString(), 0, 1);
-        part.registry().tell(new Groups.AskSums(peer, question, reply));
+        String id = UUID.randomUUID().toString();
+        pending.values().removeIf(CompletableFuture::isDone);
+        pending.put(id, reply);
+        send.accept(appliance, new MirrorMessage.AskSums(self, group, volume, id, first, count));
         return reply;
+    }
+
+    void onAnswer(MirrorMessage.Sums answer) {
+        CompletableFuture<List<Long>> reply = pending.remove(answer.id());
+        if (reply != null) {
+            answer.refused()
+                    .ifPresentOrElse(
+                            why -> reply.completeExceptionally(new HostException(why)),
+                            () -> reply.complete(answer.sums()));
+        }
     }
 }

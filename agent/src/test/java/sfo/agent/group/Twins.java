@@ -55,6 +55,7 @@ final class Twins implements AutoCloseable {
     private final List<EmbeddedHost> hosts = new CopyOnWriteArrayList<>();
     private final Map<String, Hello.GroupClaim> said = new ConcurrentHashMap<>();
     private final Map<String, Inventory> backups = new ConcurrentHashMap<>();
+    private final Map<String, ReplicaChecksums> checksums = new ConcurrentHashMap<>();
 
     Twins(Path folder) throws Exception {
         this.folder = folder;
@@ -98,11 +99,7 @@ final class Twins implements AutoCloseable {
                 new GroupEnvironment.Peers() {
                     @Override
                     public void tell(String to, PeerMessage message) {
-                        count();
-                        ActorRef<Object> other = agents.get(to);
-                        if (other != null && agents.containsKey(appliance) && !lost.test(message)) {
-                            other.tell(message);
-                        }
+                        send(appliance, to, message);
                     }
 
                     @Override
@@ -129,8 +126,23 @@ final class Twins implements AutoCloseable {
                 () -> true,
                 (claim, open) -> said.put(appliance, claim),
                 Map::of,
-                () -> CompletableFuture.completedFuture(null));
+                () -> CompletableFuture.completedFuture(null),
+                checksums(appliance));
         agents.put(appliance, kit(appliance).spawn(Groups.create(around)));
+    }
+
+    private void send(String from, String to, PeerMessage message) {
+        count();
+        ActorRef<Object> other = agents.get(to);
+        if (other != null && agents.containsKey(from) && !lost.test(message)) {
+            other.tell(message);
+        }
+    }
+
+    /** It outlives the appliance's actors, as in an agent whose actor system restarts. */
+    ReplicaChecksums checksums(String appliance) {
+        return checksums.computeIfAbsent(
+                appliance, from -> new ReplicaChecksums(from, (to, message) -> send(from, to, message)));
     }
 
     /** Ends an appliance's agent; what it serves stays. */

@@ -10,7 +10,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import sfo.agent.group.GroupsPart;
-import sfo.agent.group.ReplicaChecksums;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.rules.definition.ExistingDataRules;
 import sfo.ops.api.Call;
@@ -88,7 +87,8 @@ final class ExistingDataChecks {
 
     private CompletionStage<Optional<Reason>> sameDisk(String peer, String group, Volume volume) {
         String backing = volume.device(peer);
-        return ReplicaChecksums.ofFirstPiece(part, access.self(), peer, group, volume)
+        return part.checksums()
+                .ask(peer, group, volume, 0, 1)
                 .orTimeout(LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                 .thenCombine(
                         part.runner().blocking(() -> part.host().mirror().sums(group, volume, 0, 1, call())),
