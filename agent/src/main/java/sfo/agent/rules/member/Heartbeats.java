@@ -58,6 +58,10 @@ final class Heartbeats {
         if (!context.exists()) {
             if (!context.journal().destroyed()) {
                 m.definitions.onHeartbeatAsOutsider(beat);
+            } else if (context.ownsClaim()
+                    && beat.claim().equals(context.claim())
+                    && beat.definitionVersion() <= context.journal().version()) {
+                context.send(from, compose(m)); // The sender missed the destruction.
             }
             return;
         }

@@ -283,6 +283,21 @@ class ChangeMachineTest {
         assertThat(a.sent()).containsExactly(new MemberEffect.Send("b", new GroupMessage.Destroyed("a", "files")));
     }
 
+    @Test
+    void repeatsDestructionToVoterThatMissedIt() {
+        OneMember a = OneMember.of("a", GROUP, A1).stored(n -> new GroupEvent.Destroyed(n, NOON));
+        OneMember b = OneMember.of("b", GROUP, A1);
+        a.hears(b.tick().beat("a"));
+        assertThat(a.sent()).containsExactly(new MemberEffect.Send("b", new GroupMessage.Destroyed("a", "files")));
+
+        a.hears(OneMember.of("b", GROUP, claim(2, "b")).tick().beat("a"));
+        assertThat(a.sent()).as("another claim").isEmpty();
+
+        OneMember standby = OneMember.of("b", GROUP, A1).stored(n -> new GroupEvent.Destroyed(n, NOON));
+        standby.hears(OneMember.of("a", GROUP, A1).tick().beat("b"));
+        assertThat(standby.sent()).as("only the owner of the claim answers").isEmpty();
+    }
+
     // --- create
 
     @Test
