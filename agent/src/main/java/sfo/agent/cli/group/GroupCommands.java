@@ -380,8 +380,7 @@ public final class GroupCommands extends CommandGroup {
             name = "destroy",
             description = {
                 "Stop a group and remove its definition from every member.",
-                "Warning: backing files that the agent created for volumes are deleted with all their data."
-                        + " Volumes on devices keep their data."
+                "A group that still has volumes is refused. Remove them first with sfo cdp destroy."
             },
             footer = {"", "Example: sfo group destroy g1"})
     static final class Destroy extends Subcommand {
@@ -392,12 +391,11 @@ public final class GroupCommands extends CommandGroup {
         @Override
         protected Answer run() {
             GroupDefinition group = known(group(name));
-            String question = "Destroy group " + group.name() + " (volumes: "
-                    + group.volumes().size()
-                    + ", shares: " + group.shares().size() + ", iSCSI targets: "
+            String question = "Destroy group " + group.name() + " (shares: "
+                    + group.shares().size() + ", iSCSI targets: "
                     + group.targets().size()
                     + ", auto-services: " + group.services().size()
-                    + ")? Backing files created by the agent will be deleted with all their data.";
+                    + ")? Its failover addresses will stop answering.";
             if (!session().confirmed(question, yes)) {
                 return Session.unchanged();
             }
