@@ -61,6 +61,18 @@ class GroupLifeIT {
             pair.createGroup();
             pair.normal();
             assertThat(pair.onTheWire()).containsExactly("a");
+
+            // A standby that is down during the command drops the group when it returns.
+            pair.a.must("share", "destroy", Pair.GROUP, "n", "--nfs", "-y");
+            pair.a.must("share", "destroy", Pair.GROUP, "s", "--smb", "-y");
+            pair.a.must("cdp", "destroy", Pair.GROUP + "/tank", "-y");
+            pair.b.kill();
+            pair.a.must("group", "destroy", Pair.GROUP, "-y");
+            pair.b.start();
+            pair.until("both are up", () -> Pair.allUp(pair.a) && Pair.allUp(pair.b));
+            pair.until(
+                    "no group on b",
+                    () -> pair.b.must("status").json().path("groups").isEmpty());
         }
     }
 }

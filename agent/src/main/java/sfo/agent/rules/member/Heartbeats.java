@@ -58,10 +58,8 @@ final class Heartbeats {
         if (!context.exists()) {
             if (!context.journal().destroyed()) {
                 m.definitions.onHeartbeatAsOutsider(beat);
-            } else if (context.ownsClaim()
-                    && beat.claim().equals(context.claim())
-                    && beat.definitionVersion() <= context.journal().version()) {
-                context.send(from, compose(m)); // The sender missed the destruction.
+            } else if (missedDestruction(context, beat)) {
+                context.send(from, compose(m));
             }
             return;
         }
@@ -101,6 +99,16 @@ final class Heartbeats {
                 && context.definition().hasVoter(context.self())) {
             context.send(from, compose(m));
         }
+    }
+
+    /**
+     * Whether the sender takes this appliance for the owner of the group that was destroyed, under its last claim or an
+     * earlier one. A claim of another appliance could belong to a new group with the same name.
+     */
+    private static boolean missedDestruction(DecisionContext context, Beat beat) {
+        return beat.claim().appliance().equals(context.self())
+                && (beat.claim().equals(context.claim()) || context.claim().outranks(beat.claim()))
+                && beat.definitionVersion() <= context.journal().version();
     }
 
     private static void conclude(Machines m, Beat beat) {

@@ -298,6 +298,16 @@ class ChangeMachineTest {
         assertThat(standby.sent()).as("only the owner of the claim answers").isEmpty();
     }
 
+    @Test
+    void formerOwnerRepeatsDestructionToVoterThatAlsoMissedTheMove() {
+        OneMember a = OneMember.of("a", GROUP, claim(2, "b")).stored(n -> new GroupEvent.Destroyed(n, NOON));
+        a.hears(OneMember.of("b", GROUP, A1).tick().beat("a"));
+        assertThat(a.sent()).containsExactly(new MemberEffect.Send("b", new GroupMessage.Destroyed("a", "files")));
+
+        a.hears(OneMember.of("b", GROUP, claim(3, "a")).tick().beat("a"));
+        assertThat(a.sent()).as("a later claim").isEmpty();
+    }
+
     // --- create
 
     @Test
