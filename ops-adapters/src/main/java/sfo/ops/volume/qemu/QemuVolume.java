@@ -13,6 +13,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
@@ -43,6 +45,7 @@ import sfo.protocol.model.Volume;
  * follow from the daemons' actual state. Call everything except {@link #lock} itself with {@link #lock} held.
  */
 final class QemuVolume {
+    private static final Logger LOG = LoggerFactory.getLogger(QemuVolume.class);
     /** A primary that was promised a target of equal content has this long to connect before the link counts as lost. */
     private static final Duration FIRST_LINK = Duration.ofSeconds(10);
     /** Of so many looks at a mirror that is well one asks everything. */
@@ -391,7 +394,10 @@ final class QemuVolume {
             }
         }
         vote.onLinkEnded();
-        jobs.endJobs(call).ifPresent(why -> broke = why);
+        jobs.endJobs(call).ifPresent(why -> {
+            LOG.warn("The mirror job of volume {}/{} failed: {}", group, name, why);
+            broke = why;
+        });
         core.dropRemote(call);
     }
 
