@@ -33,6 +33,7 @@ final class FrontEnd {
     private static final int RECONNECT_SECONDS = 30;
 
     private static final int ENOSYS = 38;
+    private static final int ENOTSUP = 95;
 
     final StorageDaemon daemon;
     private final Exec exec;
@@ -151,7 +152,7 @@ final class FrontEnd {
                 RECONNECT_SECONDS);
         return List.of(
                 "--blockdev",
-                Json.text(refusingDiscards(client)),
+                Json.text(refusingHoles(client)),
                 "--export",
                 "type=fuse,id=file,node-name=volume,writable=on,growable=off,mountpoint="
                         + StorageDaemon.escaped(file()));
@@ -161,13 +162,20 @@ final class FrontEnd {
      * A loop device punches a hole both to discard and to write zeros. QEMU 7.2 turns a hole into a discard, and its mirror
      * drops discards, so the old data would stay. After ENOSYS, FUSE reports that holes are not supported, and the kernel
      * writes the zeros itself.
+     *
+     * <p>Later versions turn a hole into a request to write zeros only if that is fast. If the primary's backing accepts it
+     * and the replica's does not, the mirror job fails. ENOTSUP refuses such a request, and makes QEMU carry out any other
+     * request for zeros as an ordinary write.
      */
-    private static Map<String, Object> refusingDiscards(Map<String, Object> client) {
+    private static Map<String, Object> refusingHoles(Map<String, Object> client) {
+        List<Map<String, Object>> refusals = List.of(
+                Map.of("event", "none", "iotype", "discard", "errno", ENOSYS),
+                Map.of("event", "none", "iotype", "write-zeroes", "errno", ENOTSUP));
         return Map.of(
                 "driver", "blkdebug",
                 "node-name", "volume",
                 "discard", "unmap",
-                "inject-error", List.of(Map.of("event", "none", "iotype", "discard", "errno", ENOSYS)),
+                "inject-error", refusals,
                 "image", client);
     }
 

@@ -1,0 +1,104 @@
+package sfo.ops.volume.qemu;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static sfo.ops.volume.qemu.MirrorRig.GROUP;
+import static sfo.ops.volume.qemu.MirrorRig.call;
+import static sfo.ops.volume.qemu.MirrorRig.claim;
+
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Path;
+import java.util.Arrays;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Volume;
+import sfo.protocol.model.Volume.FileSystem;
+import sfo.testing.HostTest;
+
+/** What the FUSE front end does with the requests that a loop device makes to discard or zero a range. */
+@HostTest
+class FrontEndTest {
+    private static final int LENGTH = 1 << 20;
+    /** A range that the file system does not use. */
+    private static final long OFFSET = MirrorRig.BYTES - 2 * LENGTH;
+
+    private MirrorRig rig;
+    private Volume volume;
+
+    @BeforeEach
+    void serve() throws Exception {
+        rig = new MirrorRig();
+        volume = rig.a.volume(FileSystem.EXT4);
+        rig.serving(volume, claim(1, "a"));
+    }
+
+    @AfterEach
+    void end() throws Exception {
+        if (rig != null) {
+            rig.end();
+        }
+    }
+
+    /** The replica's backing may be unable to punch a hole that the primary's can. */
+    @Test
+    void aHoleIsRefusedAndTheMirrorContinues() throws Exception {
+        fill(7);
+
+        assertThat(fallocate("--punch-hole").exit()).isNotZero();
+
+        assertReplicasHold(7);
+        fill(9);
+        assertReplicasHold(9);
+    }
+
+    @Test
+    void aZeroedRangeReadsAsZerosOnBothReplicas() throws Exception {
+        fill(7);
+
+        Exec.Output zeroed = fallocate("--zero-range");
+        if (!zeroed.ok()) {
+            // FUSE refuses every mode once QEMU 7.2 has refused a hole, and the kernel then writes the zeros itself.
+            assertReplicasHold(7);
+            fill(0);
+        }
+
+        assertReplicasHold(0);
+    }
+
+    private Exec.Output fallocate(String mode) throws HostException {
+        return rig.exec.run(call(), "fallocate", mode, "--offset=" + OFFSET, "--length=" + LENGTH, disk().toString());
+    }
+
+    private void assertReplicasHold(int value) throws Exception {
+        assertThat(read(rig.image("a"))).as("the primary").containsOnly(value);
+        assertThat(read(rig.image("b"))).as("the replica").containsOnly(value);
+        assertThat(rig.a.state(volume).sync()).isEqualTo(Sync.REPLICATING);
+    }
+
+    private Path disk() throws HostException {
+        return rig.a.mirror.disk(GROUP, volume.name());
+    }
+
+    private void fill(int value) throws Exception {
+        byte[] bytes = new byte[LENGTH];
+        Arrays.fill(bytes, (byte) value);
+        try (RandomAccessFile file = new RandomAccessFile(disk().toFile(), "rw")) {
+            file.seek(OFFSET);
+            file.write(bytes);
+            file.getFD().sync();
+        }
+    }
+
+    private static byte[] read(Path image) throws IOException {
+        byte[] bytes = new byte[LENGTH];
+        try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "r")) {
+            file.seek(OFFSET);
+            file.readFully(bytes);
+        }
+        return bytes;
+    }
+}
