@@ -32,8 +32,9 @@ final class MirrorStory {
     private static final String MUCH = VolumeHand.MOUNT + "/data/much";
     private static final String WRITE =
             "choom -n 0 -- dd if=/dev/zero of=" + MUCH + " bs=1M count=" + WRITTEN + " conv=fsync status=none";
-    /** What nobody needs any more is copied to nobody. */
-    private static final String GIVE_BACK = "umount /run/full; rm " + MUCH + "; fstrim " + VolumeHand.MOUNT;
+    /** Frees the memory and the file. The FUSE front end, which is mounted through a loop device, refuses discards. */
+    private static final String GIVE_BACK = "umount /run/full; rm " + MUCH + "; findmnt -no SOURCE " + VolumeHand.MOUNT
+            + " | grep -q /dev/loop || fstrim " + VolumeHand.MOUNT;
 
     /** A machine that says nothing for so long hangs. */
     private static final Duration PATIENCE = Duration.ofMinutes(5);
