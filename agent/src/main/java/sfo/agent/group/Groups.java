@@ -297,6 +297,8 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                 surveyed(c.storage(), c.group(), survey -> c.reply().complete(survey));
             } else {
                 String id = UUID.randomUUID().toString();
+                // Requests that were never answered have timed out.
+                surveys.values().removeIf(CompletableFuture::isDone);
                 surveys.put(id, c.reply());
                 around.peers()
                         .tell(c.appliance(), new SurveyMessage.AskSurvey(around.self(), id, c.storage(), c.group()));
