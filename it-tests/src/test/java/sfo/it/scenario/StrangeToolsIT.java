@@ -107,23 +107,48 @@ class StrangeToolsIT extends LabStories {
         assertNothingLost(client);
     }
 
+    @Test
+    void aMoveWaitsForADestinationThatRespondsButInspectsItsNicsSlowly() throws Exception {
+        Workload client = client("records");
+        awaitMore(client, 20);
+        Path delayed = lab.folder().resolve("delayed");
+        Path tool = wrap("ip", """
+                if [ "$*" = "-j -d -batch -" ]; then
+                    questions=$(cat)
+                    [[ $questions != *"route show table all"* ]] || { touch %s; sleep 3.5; }
+                    exec <<<"$questions"
+                fi
+                """.formatted(delayed));
+        Exec.Output reply = type("a", "move", Lab.GROUP);
+        inside("b", "umount", "--lazy", tool.toString());
+
+        assertThat(delayed).exists();
+        assertThat(reply.exit()).as("%s", reply).isZero();
+        awaitMore(client, 20);
+        assertNothingLost(client);
+    }
+
     /** On b; each call but that one goes to the tool itself. */
     private Path replace(Round round, Path struck) throws Exception {
         Path folder = Files.createDirectories(struck.getParent());
         Files.deleteIfExists(struck);
         Path calls = Files.writeString(folder.resolve("calls"), "");
-        Path tool = Exec.find(round.tool()).orElseThrow();
-        Path real = folder.resolve("real").resolve(round.tool());
-        inside("b", "sh", "-c", "mkdir -p " + real.getParent() + " && cp -n " + tool + " " + real);
-        Path script = Files.writeString(folder.resolve("script"), """
-                #!/bin/bash
+        return wrap(round.tool(), """
                 echo >>%1$s
                 if [ "$(wc -l <%1$s)" -gt %2$d ] && mkdir %3$s 2>/dev/null; then
                     %4$s
                 fi
-                exec -a %5$s %6$s "$@"
-                """.formatted(
-                        calls, round.call(), struck, round.way().script, round.tool(), real));
+                """.formatted(calls, round.call(), struck, round.way().script));
+    }
+
+    /** Makes b run {@code prelude} before each call of the tool. Returns the mount point of the wrapper. */
+    private Path wrap(String name, String prelude) throws Exception {
+        Path folder = Files.createDirectories(lab.folder().resolve("strange"));
+        Path tool = Exec.find(name).orElseThrow();
+        Path real = folder.resolve("real").resolve(name);
+        inside("b", "sh", "-c", "mkdir -p " + real.getParent() + " && cp -n " + tool + " " + real);
+        Path script = Files.writeString(
+                folder.resolve("script"), "#!/bin/bash\n" + prelude + "exec -a " + name + " " + real + " \"$@\"\n");
         Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
         inside("b", "mount", "--bind", script.toString(), tool.toString());
         return tool;

@@ -31,6 +31,9 @@ import sfo.protocol.model.ReasonCode;
 public final class GroupAccess {
     public static final Duration LOOK = Duration.ofSeconds(3);
 
+    /** The wait for the survey of a responding appliance. It exceeds the limit of each probe in a survey. */
+    private static final Duration BUSY_SURVEY = Duration.ofSeconds(10);
+
     private final AgentContext agent;
     private final GroupsPart part;
     public final PrerequisiteChecks prerequisites = new PrerequisiteChecks(this);
@@ -117,9 +120,7 @@ public final class GroupAccess {
                 .map(appliance -> {
                     CompletableFuture<Views.SurveyView> reply = new CompletableFuture<>();
                     part.registry().tell(new Groups.Survey(appliance, storage, group, reply));
-                    return reply.orTimeout(LOOK.toMillis(), TimeUnit.MILLISECONDS)
-                            .thenApply(Optional::of)
-                            .exceptionally(silent -> Optional.empty());
+                    return PeerReply.await(reply, () -> responds(appliance), LOOK, BUSY_SURVEY);
                 })
                 .toList();
         return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
@@ -127,6 +128,16 @@ public final class GroupAccess {
                         .map(CompletableFuture::join)
                         .flatMap(Optional::stream)
                         .toList());
+    }
+
+    /** Whether any group still gets messages from the appliance. False if the groups cannot be read in time. */
+    private CompletionStage<Boolean> responds(String appliance) {
+        return appliance.equals(self())
+                ? CompletableFuture.completedFuture(true)
+                : snapshots()
+                        .thenApply(groups ->
+                                groups.stream().anyMatch(group -> group.heard().contains(appliance)))
+                        .exceptionally(unreadable -> false);
     }
 
     public Path mountPoint(String group, String volume) {
