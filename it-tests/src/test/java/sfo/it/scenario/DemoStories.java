@@ -7,10 +7,18 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 import sfo.testing.LongTest;
 
 /** What the demo promises, in either mode. */
+@ResourceLock(DemoStories.PROCESSORS)
 abstract class DemoStories {
+    /**
+     * Held by tests that keep two processors busy by themselves. Run together, they slow each other down until the
+     * product's own timeouts expire.
+     */
+    static final String PROCESSORS = "processors";
+
     @TempDir
     Path temporary;
 

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 import sfo.it.bench.ManyShares;
 import sfo.it.harness.Labs;
 import sfo.testing.HostTest;
@@ -22,6 +23,7 @@ import sfo.testing.LongTest;
 @LongTest
 @Timeout(900)
 @HostTest
+@ResourceLock(DemoStories.PROCESSORS)
 class ManySharesIT {
     private static final Pattern STARTED = Pattern.compile("execve\\(\"([^\"]+)\"");
     /** What looks again and again starts one more in a longer failover. */
