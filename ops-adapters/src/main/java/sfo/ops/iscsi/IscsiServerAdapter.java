@@ -116,11 +116,12 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
         boolean inPlace = servers.listens(server, PORT)
                 && control.isReady(call)
                 && servers.hiddenFrom(server, seen).isEmpty();
+        Call series = call.forSeriesOf(ServedTarget.countDisks(wanted));
         if (!inPlace) {
-            start(server, control, seen, call);
+            start(server, control, seen, series);
         }
         try {
-            change(control, wanted, seen, call);
+            change(control, wanted, seen, series);
         } catch (HostException e) {
             throw new HostException(e.getMessage() + "; " + ServerLogs.quote(server.folder()), e);
         }

@@ -101,9 +101,10 @@ public final class KernelIscsiAdapter implements Adapter<IscsiServer> {
     }
 
     private void make(IscsiServer resource, List<ServedTarget> wanted, Call call) throws HostException {
+        Call series = call.forSeriesOf(ServedTarget.countDisks(wanted));
         if (!wanted.isEmpty()) {
-            modules.load(call);
-            new LioReservations(resource).createFiles(modules, call);
+            modules.load(series);
+            new LioReservations(resource).createFiles(modules, series);
         }
         List<Path> mounts = resource.mounts().values().stream().map(Path::of).toList();
         Map<String, String> secrets = new HashMap<>();
@@ -112,7 +113,7 @@ public final class KernelIscsiAdapter implements Adapter<IscsiServer> {
                 secrets.put(user, ChapSecrets.of(user, mounts));
             }
         }
-        in(resource, call, () -> {
+        in(resource, series, () -> {
             change(resource, wanted, secrets);
             return Facts.NOTHING;
         });

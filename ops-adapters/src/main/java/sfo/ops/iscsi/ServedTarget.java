@@ -84,6 +84,10 @@ record ServedTarget(
         return new ServedTarget(id, iqn, other.disks, access, accounts);
     }
 
+    static int countDisks(List<ServedTarget> targets) {
+        return targets.stream().mapToInt(target -> target.disks().size()).sum();
+    }
+
     /** The same text for the same targets, in whatever order. */
     static String text(List<ServedTarget> targets) {
         return Json.text(targets.stream()

@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.AdapterContract;
+import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.server.GroupServers;
@@ -157,6 +159,14 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
         assertThat(io(ME, vm, 2, "write -P 7 8k 4k").out()).contains("wrote 4096/4096");
         assertThat(Files.readAllBytes(file(vm.luns().get(1)))[10_000]).isEqualTo((byte) 7);
         assertThat(Files.readAllBytes(file(vm.luns().get(0)))).containsOnly(0);
+    }
+
+    @Test
+    void getsMoreTimeForEachLun() throws Exception {
+        IscsiServer many = server(target("vm", 1, 20));
+        IscsiServerAdapter adapter = adapter("a");
+        adapter.apply(many, Call.within(Duration.ZERO));
+        assertThat(adapter.holds(many, adapter.inspect(many, call()))).isTrue();
     }
 
     @Test

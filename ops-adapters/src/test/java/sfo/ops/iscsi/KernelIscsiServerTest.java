@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.OnOwnKernel;
+import sfo.ops.api.Call;
 import sfo.ops.api.CommandsContract;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
@@ -126,6 +128,13 @@ class KernelIscsiServerTest extends CommandsContract<IscsiServer> {
         String image = "driver=raw,file.driver=iscsi,file.transport=tcp,file.portal=" + ADDRESS + ",file.target="
                 + target.iqn() + ",file.lun=" + lun + ",file.timeout=3,file.initiator-name=" + as;
         return lab.client("qemu-io", "--image-opts", image, "-c", command).out();
+    }
+
+    @Test
+    void getsMoreTimeForEachLun() throws Exception {
+        IscsiServer many = server(target("vm", 1, 20));
+        adapter().apply(many, Call.within(Duration.ZERO));
+        assertThat(adapter().holds(many, adapter().inspect(many, call()))).isTrue();
     }
 
     @Test
