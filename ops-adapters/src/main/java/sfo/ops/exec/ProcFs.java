@@ -69,9 +69,18 @@ public final class ProcFs {
 
     /** Whether a thread of the process is in state D. */
     public static boolean hasBlockedThread(long pid) {
+        return hasThreadIn(pid, "D");
+    }
+
+    /** Whether a thread of the process is running or waiting for a processor. */
+    public static boolean hasRunnableThread(long pid) {
+        return hasThreadIn(pid, "R");
+    }
+
+    private static boolean hasThreadIn(long pid, String state) {
         try (Stream<Path> threads = Files.list(Path.of("/proc/" + pid + "/task"))) {
             return threads.anyMatch(thread ->
-                    stat(thread).filter(fields -> fields[0].equals("D")).isPresent());
+                    stat(thread).filter(fields -> fields[0].equals(state)).isPresent());
         } catch (IOException | UncheckedIOException ended) {
             return false;
         }

@@ -416,9 +416,13 @@ public final class GroupServers {
         if (!pid.matches("\\d+")) {
             return false;
         }
-        long before = ProcFs.processorTicks(Long.parseLong(pid));
+        long main = Long.parseLong(pid);
+        long before = ProcFs.processorTicks(main);
         RunFiles.pause(Duration.ofSeconds(1));
-        return ProcFs.processorTicks(Long.parseLong(pid)) - before >= 2 || ProcFs.hasBlockedThread(Long.parseLong(pid));
+        // On an overloaded host, a server that has work to do may get no processor time for a whole second.
+        return ProcFs.processorTicks(main) - before >= 2
+                || ProcFs.hasRunnableThread(main)
+                || ProcFs.hasBlockedThread(main);
     }
 
     /** A condition that a server is about to meet. */

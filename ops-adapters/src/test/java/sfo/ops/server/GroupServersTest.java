@@ -100,6 +100,16 @@ class GroupServersTest {
                         .isPositive();
                 servers.stop(server, Duration.ZERO, GroupHostLab.call(20));
 
+                // The main process has work, but shares one processor with processes that take nearly all of its time.
+                waits.set(0);
+                String starved = "taskset -pc \"$(cut -d ' ' -f 39 /proc/$$/stat)\" $$; "
+                        + "sha256sum /dev/zero & sha256sum /dev/zero & exec chrt --idle 0 sha256sum /dev/zero";
+                servers.start(server, List.of("sh", "-c", starved), List.of(), GroupHostLab.call(20));
+                assertThat(servers.whileBusy(server, GroupHostLab.call(3), counted)
+                                .left())
+                        .isPositive();
+                servers.stop(server, Duration.ZERO, GroupHostLab.call(20));
+
                 waits.set(0);
                 servers.start(server, List.of("sleep", "600"), List.of(), GroupHostLab.call(20));
                 assertThatThrownBy(() -> servers.whileBusy(server, GroupHostLab.call(3), counted))
