@@ -3,6 +3,7 @@ package sfo.ops.exec;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -40,6 +41,8 @@ public final class SecretFile {
                 throw new HostException(file + ": expected a regular file of at most " + (MOST_BYTES >> 10) + " KiB");
             }
             return Files.readAllLines(file);
+        } catch (NoSuchFileException e) {
+            throw new HostException(file + " does not exist; expected a file with the secret and mode 0600", e);
         } catch (IOException e) {
             throw new HostException("cannot read the secrets in " + file + ": " + e, e);
         }

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
 
 class SecretFileTest {
     @ParameterizedTest
@@ -19,5 +21,14 @@ class SecretFileTest {
         new Exec().need(Call.within(Duration.ofSeconds(20)), "sh", "-c", "umask 077; " + making + " " + file);
         assertThatThrownBy(() -> SecretFile.lines(file))
                 .hasMessage(file + ": expected a regular file of at most 64 KiB");
+    }
+
+    @Test
+    void namesAMissingFileWithoutAJavaClass(@TempDir Path folder) {
+        Path file = folder.resolve("secret");
+        assertThatThrownBy(() -> SecretFile.lines(file))
+                .isInstanceOf(HostException.class)
+                .hasMessageContaining(file.toString())
+                .hasMessageNotContaining("java.");
     }
 }
