@@ -1,6 +1,7 @@
 package sfo.it.vm;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -11,6 +12,24 @@ import sfo.agent.lab.Programs;
 /** What stories of adapters alone have in common: {@link VolumeHand} on every machine, records, and how long each part took. */
 final class Hands {
     private static final String FILE = VolumeHand.MOUNT + "/records";
+
+    /** Waits while the writer's output grows. After 60 idle rounds, it prints what the writer may be waiting for. */
+    private static final String AWAIT_WRITER = """
+            idle=0
+            until grep -qx over /run/written; do
+                size=$(stat -c %s /run/written)
+                sleep 1
+                if [ "$size" = "$(stat -c %s /run/written)" ]; then idle=$((idle + 1)); else idle=0; fi
+                if [ $idle = 60 ]; then
+                    tail -n 1 /run/written
+                    grep -v '^ *0 *0$' /sys/block/*/inflight
+                    ps -eLo pid,stat,wchan:30,comm | grep -v ' I'
+                    dmesg | tail -n 20
+                    exit
+                fi
+            done
+            cat /run/written
+            """;
 
     private final VmLab lab;
     private final String backing;
@@ -87,6 +106,21 @@ final class Hands {
     static String writing(String appliance, int most) {
         return "i=0; while [ $i -lt " + most + " ]; do i=$((i+1)); echo " + appliance + "$i | dd of=" + FILE
                 + " conv=fsync,notrunc oflag=append status=none || break; echo " + appliance + "$i; done";
+    }
+
+    /** Starts such a writer in the background. */
+    void startWriter(String appliance, String prefix, int most) throws IOException {
+        String writer = "(" + writing(prefix, most) + "; echo over) &";
+        lab.typed(appliance, "setsid sh -c '" + writer + "' </dev/null >/run/written 2>&1");
+    }
+
+    /** Returns the background writer's output. A stalled writer is a failure, not a timeout that CI would repeat. */
+    String awaitWriter(String appliance) throws IOException {
+        String output = lab.typed(appliance, AWAIT_WRITER, Duration.ofMinutes(10));
+        if (output.lines().noneMatch("over"::equals)) {
+            throw new IOException("the writer on " + appliance + " has stalled:\n" + output);
+        }
+        return output;
     }
 
     /** Some such records. */

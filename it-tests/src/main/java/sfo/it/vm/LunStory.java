@@ -105,11 +105,10 @@ final class LunStory {
         Hands.expect(hands.ask("a", 1, "create", "promote", "format", "serve"), "serve: PRIMARY REPLICATING");
         hands.done("a serves");
 
-        String writing = "(" + Hands.writing("a", 1_000_000) + "; echo over) &";
-        lab.typed("a", "setsid sh -c '" + writing + "' </dev/null >/run/written 2>&1");
+        hands.startWriter("a", "a", 1_000_000);
         Hands.expect(hands.ask("b", 2, "serve"), "serve: PRIMARY REPLICATING");
         hands.done("b took it while a wrote");
-        String said = lab.typed("a", "until grep -q over /run/written; do sleep 0.2; done; cat /run/written");
+        String said = hands.awaitWriter("a");
         Hands.expect(said, "a20\n");
         List<String> acknowledged = new ArrayList<>(
                 said.lines().filter(line -> line.matches("a\\d+")).toList());

@@ -145,10 +145,9 @@ final class MirrorStory {
 
     /** A writer waits, and sees no error. */
     private List<String> writtenWhileItsCoreIsStartedAnew(String appliance) throws IOException {
-        String writing = "(" + Hands.writing(appliance + "-", 600) + "; echo over) &";
-        lab.typed(appliance, "setsid sh -c '" + writing + "' </dev/null >/run/written 2>&1");
+        byNbd.startWriter(appliance, appliance + "-", 600);
         Hands.expect(byNbd.ask(appliance, 2, "kill", "promote"), "promote: PRIMARY SOLO");
-        String said = lab.typed(appliance, "until grep -q over /run/written; do sleep 0.2; done; cat /run/written");
+        String said = byNbd.awaitWriter(appliance);
         Hands.expect(said, appliance + "-600\nover");
         return said.lines().filter(line -> !line.equals("over")).toList();
     }
