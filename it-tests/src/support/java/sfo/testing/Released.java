@@ -5,7 +5,8 @@ import java.nio.file.Path;
 /** The releases that the current build must stay compatible with. */
 public enum Released {
     V0_1_0_SNAPSHOT("07dbb01"),
-    V0_1_0("4f505b09");
+    V0_1_0("4f505b09"),
+    V0_2_0("ed114e06");
 
     public final String commit;
 

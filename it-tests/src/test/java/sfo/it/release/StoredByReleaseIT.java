@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,10 +48,11 @@ class StoredByReleaseIT {
         }
     }
 
-    @Test
-    void aGroupWithASpareKeepsFailingOverAutomatically() throws Exception {
+    @ParameterizedTest
+    @EnumSource(from = "V0_1_0")
+    void aGroupWithASpareKeepsFailingOverAutomatically(Released release) throws Exception {
         try (Pair three = Pair.off(folder, "a", "b", "c")) {
-            bootAndCompare(Released.V0_1_0, three, "automatic", three.b);
+            bootAndCompare(release, three, "automatic", three.b);
             Appliance standby = three.appliance("c");
             three.until(
                     "c is ready",
@@ -65,10 +65,11 @@ class StoredByReleaseIT {
         }
     }
 
-    @Test
-    void anActiveAlertIsKept() throws Exception {
+    @ParameterizedTest
+    @EnumSource(from = "V0_1_0")
+    void anActiveAlertIsKept(Released release) throws Exception {
         try (Pair three = Pair.off(folder, "a", "b", "c")) {
-            Fixtures.unpack(Released.V0_1_0.fixture("automatic.tar.gz"), folder);
+            Fixtures.unpack(release.fixture("automatic.tar.gz"), folder);
             List<String> stored = Json.MAPPER
                     .readTree(three.b.data().resolve("alerts.json").toFile())
                     .findValuesAsText("since");
@@ -86,10 +87,11 @@ class StoredByReleaseIT {
     }
 
     /** An embedded appliance reads these records, but cannot serve them. */
-    @Test
-    void aGroupWithManagedDrbdUsersAndUnitsIsRead() throws Exception {
+    @ParameterizedTest
+    @EnumSource(from = "V0_1_0")
+    void aGroupWithManagedDrbdUsersAndUnitsIsRead(Released release) throws Exception {
         try (Pair pair = Pair.off(folder)) {
-            JsonNode reported = Fixtures.unpack(Released.V0_1_0.fixture("drbd.tar.gz"), folder);
+            JsonNode reported = Fixtures.unpack(release.fixture("drbd.tar.gz"), folder);
             assertThat(reported.at("/group/definition").toString()).contains("drbd:sfo-demo.tank", "alice", "ledger");
             pair.all.forEach(Appliance::start);
             pair.until("both agents are up", pair::allUp);
