@@ -26,6 +26,7 @@ public interface FailoverOperations {
             String group,
             List<String> skip,
             Optional<String> override,
+            boolean acceptLoss,
             Requests.Operator by,
             Consumer<Progress> progress);
 

@@ -446,7 +446,12 @@ public final class FakeOperations
 
     @Override
     public CompletionStage<Answer> resume(
-            String g, List<String> skip, Optional<String> override, Requests.Operator by, Consumer<Progress> listener) {
+            String g,
+            List<String> skip,
+            Optional<String> override,
+            boolean acceptLoss,
+            Requests.Operator by,
+            Consumer<Progress> listener) {
         return act("resume " + g, by, listener);
     }
 

@@ -139,8 +139,19 @@ public sealed interface Resource {
         }
     }
 
-    /** The file system of a promoted replica has been checked and, if necessary, repaired. Repairs are not reverted. */
-    record CheckedFileSystem(String group, Volume volume) implements Resource {
+    /**
+     * The file system of a promoted replica has been checked and, if necessary, repaired. Repairs are not reverted.
+     *
+     * @param lossAccepted whether the repair may discard a log that cannot be replayed
+     */
+    record CheckedFileSystem(
+            String group,
+            Volume volume,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean lossAccepted) implements Resource {
+        public CheckedFileSystem(String group, Volume volume) {
+            this(group, volume, false);
+        }
+
         @Override
         public boolean isProof() {
             return true;

@@ -27,7 +27,7 @@ final class RecoveryCommands {
                 names = "--skip",
                 paramLabel = "RESOURCE",
                 description =
-                        "Leave this resource offline and serve the rest: NAME, smb:NAME, nfs:NAME, target:NAME, lun:TARGET/NUMBER, service:NAME or unit:NAME. With fsck:VOLUME, serve an asynchronous replica without checking its file system. Repeatable.")
+                        "Leave this resource offline and serve the rest: NAME, smb:NAME, nfs:NAME, target:NAME, lun:TARGET/NUMBER, service:NAME or unit:NAME. With fsck:VOLUME, serve a volume without checking its file system. Repeatable.")
         List<String> typed = new ArrayList<>();
 
         List<String> resolve(Subcommand verb, String group) {
@@ -157,6 +157,12 @@ final class RecoveryCommands {
         @Nullable
         String override;
 
+        @Option(
+                names = "--accept-loss",
+                description = "Repair the file systems before mounting them, even if a damaged log must be discarded."
+                        + " The changes in that log are lost.")
+        boolean acceptLoss;
+
         @Override
         protected Answer run() {
             if (override != null && override.isBlank()) {
@@ -168,7 +174,13 @@ final class RecoveryCommands {
                     name,
                     news -> operations()
                             .failovers()
-                            .resume(name, skip.resolve(this, name), Optional.ofNullable(override), operator(), news));
+                            .resume(
+                                    name,
+                                    skip.resolve(this, name),
+                                    Optional.ofNullable(override),
+                                    acceptLoss,
+                                    operator(),
+                                    news));
         }
     }
 

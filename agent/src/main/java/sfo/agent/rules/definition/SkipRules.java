@@ -11,7 +11,6 @@ import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ResourceNames;
-import sfo.protocol.model.Volume;
 
 /** Leaves the resources named with {@code --skip} out of what is served. Their definitions stay. */
 public final class SkipRules {
@@ -59,7 +58,7 @@ public final class SkipRules {
         group.services().forEach(service -> names.add(ResourceNames.of(service)));
         group.units().forEach(unit -> names.add(ResourceNames.unit(unit)));
         group.volumes().stream()
-                .filter(Volume::mirrorsAsynchronously)
+                .filter(volume -> volume.mirrorsAsynchronously() || !(volume.hasPool() || volume.bySnapshots()))
                 .forEach(volume -> names.add(ResourceNames.fileSystemCheck(volume)));
         return names;
     }

@@ -26,9 +26,18 @@ public final class PlanVariants {
     /** The plan for an operator who accepts the loss of writes. */
     public static Plan acceptingLoss(Plan plan) {
         return changed(
-                plan,
+                discardingDamagedLogs(plan),
                 resource ->
                         resource instanceof Resource.PrimaryVolume primary ? primary.withLossAccepted(true) : resource);
+    }
+
+    /** The plan whose file system checks may discard a log that cannot be replayed. */
+    public static Plan discardingDamagedLogs(Plan plan) {
+        return changed(
+                plan,
+                resource -> resource instanceof Resource.CheckedFileSystem check
+                        ? new Resource.CheckedFileSystem(check.group(), check.volume(), true)
+                        : resource);
     }
 
     /** The plan that resets these client connections when it opens. */

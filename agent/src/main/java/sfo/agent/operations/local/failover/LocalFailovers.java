@@ -97,8 +97,13 @@ public final class LocalFailovers implements FailoverOperations {
 
     @Override
     public CompletionStage<Answer> resume(
-            String group, List<String> skip, Optional<String> override, Operator by, Consumer<Progress> progress) {
-        return access.wish(group, false, new OperatorRequest.Resume(by, skip, override), progress)
+            String group,
+            List<String> skip,
+            Optional<String> override,
+            boolean acceptLoss,
+            Operator by,
+            Consumer<Progress> progress) {
+        return access.wish(group, false, new OperatorRequest.Resume(by, skip, override, false, acceptLoss), progress)
                 .thenCompose(answer -> health.withOffline(group, answer));
     }
 

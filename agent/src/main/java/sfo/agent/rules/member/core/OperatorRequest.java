@@ -60,9 +60,14 @@ public sealed interface OperatorRequest {
      * @param skip the resources to leave offline
      * @param override why writes may continue although no majority has recorded the replicas as outdated
      * @param restart whether to restart a group that has no fault
+     * @param acceptLoss whether to repair the file systems even if that discards a damaged log
      */
-    record Resume(Operator by, List<String> skip, Optional<String> override, boolean restart)
+    record Resume(Operator by, List<String> skip, Optional<String> override, boolean restart, boolean acceptLoss)
             implements OperatorRequest {
+        public Resume(Operator by, List<String> skip, Optional<String> override, boolean restart) {
+            this(by, skip, override, restart, false);
+        }
+
         public Resume(Operator by, List<String> skip, Optional<String> override) {
             this(by, skip, override, false);
         }

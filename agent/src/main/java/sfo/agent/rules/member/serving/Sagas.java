@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.saga.PlanVariants;
 import sfo.agent.rules.saga.Planner;
@@ -20,6 +21,7 @@ import sfo.protocol.events.SagaEvent;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Mac;
+import sfo.protocol.model.ResourceNames;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Plan;
@@ -110,11 +112,26 @@ public final class Sagas {
         }
         return open(new SagaRequest.Open(
                 SagaEvent.Kind.RESUME,
-                PlanVariants.withFallback(PlanVariants.checking(plan, suspect), Fallback.CARRIER),
+                PlanVariants.withFallback(withChecks(plan, suspect), Fallback.CARRIER),
                 context.claim(),
                 by,
                 Optional.empty(),
                 OptionalLong.empty()));
+    }
+
+    /** A group that is down has no health probes to name the damaged volume, so --accept-loss then checks them all. */
+    private Plan withChecks(Plan plan, List<String> suspect) {
+        boolean acceptLoss = context.operation()
+                .request(OperatorRequest.Resume.class)
+                .filter(OperatorRequest.Resume::acceptLoss)
+                .isPresent();
+        List<String> volumes = context.definition().volumes().stream()
+                .filter(volume -> suspect.isEmpty() ? acceptLoss : suspect.contains(volume.name()))
+                .filter(volume -> !context.journal().skipped().contains(ResourceNames.fileSystemCheck(volume)))
+                .map(Volume::name)
+                .toList();
+        Plan checking = PlanVariants.checking(plan, volumes);
+        return acceptLoss ? PlanVariants.discardingDamagedLogs(checking) : checking;
     }
 
     private String nextId(Claim claim) {
