@@ -24,8 +24,8 @@ final class LauncherCommands {
             name = "agent",
             description = {
                 "Run this appliance's agent in the foreground.",
-                "Stopping the agent does not interrupt service to clients. After a restart, the agent resumes"
-                        + " unfinished operations."
+                "Servers and mirrors keep running while the agent is stopped. In a group with a lease, clients pause"
+                        + " when the lease expires. After a restart, the agent resumes unfinished operations."
             },
             footer = {
                 "",

@@ -77,7 +77,7 @@ final class StatusCommands {
 
     @Command(
             name = "members",
-            description = "List the appliances as seen from this one. An unreachable member never triggers a failover.",
+            description = "List the appliances as seen from this one.",
             footer = {"", "Example: sfo members"})
     static final class Members extends Look {
         @Override

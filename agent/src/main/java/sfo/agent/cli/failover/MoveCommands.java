@@ -20,7 +20,7 @@ final class MoveCommands {
             name = "move",
             aliases = "switchover",
             description = {
-                "Move a healthy group to another member without losing a write. Run this on any member.",
+                "Move a group to another member without losing a write. Run this on any member.",
                 "Waits until the destination's replicas are up to date, then hands the group over. Clients pause"
                         + " briefly. If the destination cannot start the group, the active appliance serves it again.",
                 "First reports the open SMB files, and the iSCSI reservations that the move would drop.",

@@ -27,8 +27,8 @@ public final class MembersCommands {
                 names = "--nic",
                 paramLabel = "DEVICE[,spare]",
                 description =
-                        "The network device for the failover interface on the new member. Default: the device used by the"
-                                + " replaced member, or by the home appliance.")
+                        "The member's network device for the failover interface. Default: the device that the group"
+                                + " records for that member or its predecessor, otherwise that of the home appliance.")
         @Nullable
         String nic;
 
@@ -99,7 +99,8 @@ public final class MembersCommands {
             description = {
                 "Add an appliance that can take over the group.",
                 "Clients are not affected.",
-                "In a group with mirrored volumes, the new member is a spare. Only the built-in mirror supports spares."
+                "In a group with mirrored volumes, the new member is a spare. Spares need the built-in mirror"
+                        + " or managed DRBD."
             },
             footer = {"", "Example: sfo group add g1 c --nic eth0"})
     static final class Add extends Change {

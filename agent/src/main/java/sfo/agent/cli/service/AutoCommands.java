@@ -53,8 +53,8 @@ final class AutoCommands extends CommandGroup {
                 names = "--snap",
                 description =
                         "Snapshot service: takes read-only snapshots of the volume. They are stored in .snapshots at the"
-                                + " volume's root (btrfs), in the pool (ZFS), or as images next to the volume's image (other file"
-                                + " systems on the built-in mirror).")
+                                + " volume's root (btrfs), in the pool (ZFS), or as images beside the backing file or in"
+                                + " the data directory (other file systems on the built-in mirror or managed DRBD).")
         boolean snap;
 
         @Option(

@@ -155,12 +155,14 @@ public final class CdpCommands extends CommandGroup {
             name = "resync",
             description =
                     "Compare a volume with its replica by checksum and copy the differences (DRBD copies everything)."
-                            + " Failover is unavailable until the resync finishes.",
+                            + " A failover needs --accept-loss until the resync finishes.",
             footer = {"", "Example: sfo cdp resync tank"})
     static final class Resync extends OnVolume {
         @Override
         protected Answer run() {
-            return act(Requests.VolumeVerb.RESYNC, "Resync VOLUME? Failover is unavailable until the resync finishes.");
+            return act(
+                    Requests.VolumeVerb.RESYNC,
+                    "Resync VOLUME? A failover needs --accept-loss until the resync finishes.");
         }
     }
 

@@ -34,7 +34,7 @@ import sfo.protocol.model.Volume;
         name = "create",
         description = {
             "Create a volume with a file system that fails over with a group.",
-            "The command prompts for missing values. By default, the volume uses the built-in mirror.",
+            "The command prompts for missing values. By default, the volume is mirrored; see --engine.",
             "With a pattern and no volume name, a volume is created for every match. If any match cannot be"
                     + " added, none is. The group stores the pattern, and later matches are reported by: sfo check"
         },
