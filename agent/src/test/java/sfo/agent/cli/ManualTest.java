@@ -48,9 +48,9 @@ class ManualTest {
     }
 
     @Test
-    void readmeLinksEveryPageAndArchitectureLinksEveryDecision() throws IOException {
+    void indexLinksEveryPageAndArchitectureLinksEveryDecision() throws IOException {
         assertThat(files(MANUAL, ".md")).isNotEmpty().allSatisfy(page -> {
-            Path index = page.startsWith(MANUAL.resolve("adr")) ? MANUAL.resolve("architecture.md") : README;
+            Path index = indexOf(page);
             assertThat(all(LINK, prose(index)).stream().map(index::resolveSibling))
                     .as("links in %s", index)
                     .contains(page);
@@ -193,6 +193,14 @@ class ManualTest {
         FakeConsole console = FakeConsole.script();
         int exit = console.words(agent, argv);
         return exit == 0 ? "0" : exit + ": " + console.err;
+    }
+
+    private static Path indexOf(Path page) {
+        if (page.startsWith(MANUAL.resolve("adr"))) {
+            return MANUAL.resolve("architecture.md");
+        }
+        Path index = MANUAL.resolve("README.md");
+        return page.equals(index) ? README : index;
     }
 
     private static List<Path> pages() throws IOException {
