@@ -17,18 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import sfo.agent.cli.appliance.ApplianceSubcommands;
-import sfo.agent.cli.backup.BackupCommands;
 import sfo.agent.cli.command.CommandGroup;
 import sfo.agent.cli.command.Console;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Subcommand;
-import sfo.agent.cli.failover.FailoverSubcommands;
-import sfo.agent.cli.group.GroupCommands;
-import sfo.agent.cli.iscsi.TargetCommands;
-import sfo.agent.cli.service.ServiceSubcommands;
-import sfo.agent.cli.share.ShareSubcommands;
-import sfo.agent.cli.volume.CdpCommands;
 import sfo.agent.operations.Operations;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
@@ -55,29 +47,6 @@ public final class CommandRunner {
                         + " starting or overloaded");
         EXIT_CODES.put("130", "Detached with Ctrl-C; the operation continues in the agent");
     }
-
-    /** In the order of the help. */
-    private static final List<Class<?>> SUBCOMMANDS = Stream.<List<Class<?>>>of(
-                    ApplianceSubcommands.STATUS,
-                    List.of(GroupCommands.class, ExportCommand.class, ApplyCommand.class),
-                    FailoverSubcommands.OPERATIONS,
-                    ShareSubcommands.ALL,
-                    List.of(TargetCommands.class),
-                    ServiceSubcommands.ALL,
-                    List.of(CdpCommands.class),
-                    List.of(BackupCommands.class),
-                    FailoverSubcommands.CHECKPOINTS,
-                    ApplianceSubcommands.PLUGINS,
-                    List.of(SwitchCommands.class),
-                    ApplianceSubcommands.ADMINISTRATION,
-                    List.of(
-                            SupportBundleCommand.class,
-                            LauncherCommands.Agent.class,
-                            LauncherCommands.Demo.class,
-                            VersionCommand.class,
-                            HelpCommand.class))
-            .flatMap(List::stream)
-            .toList();
 
     @Command(
             name = "sfo",
@@ -216,7 +185,7 @@ public final class CommandRunner {
         return tree(List.of(), width, each);
     }
 
-    /** As much of it as these words need: to make all verbs takes an agent longer than to answer one. */
+    /** Builds only the subcommand that the arguments name, because building all takes longer than most requests. */
     private static CommandLine tree(List<String> argv, int width, Consumer<Subcommand> each) {
         CommandLine.IFactory factory = new CommandLine.IFactory() {
             @Override
@@ -228,14 +197,14 @@ public final class CommandRunner {
                 return made;
             }
         };
-        CommandLine root = SUBCOMMANDS.stream()
+        CommandLine root = CommandSections.commands()
                 .filter(verb -> !argv.isEmpty() && isNamed(verb.getAnnotation(Command.class), argv.get(0)))
                 .findFirst()
                 .map(verb -> new CommandLine(
                                 CommandLine.Model.CommandSpec.create().name("sfo"), factory)
                         .addSubcommand(new CommandLine(verb, factory)))
                 .orElseGet(() -> wholeTree(factory));
-        // "@FILE" is a word like any other: the agent reads no file because an operator's reason begins so
+        // An argument that starts with "@", such as a --reason, must not make the agent read a file.
         root.setExpandAtFiles(false);
         adorn(root, width);
         return root;
@@ -243,7 +212,9 @@ public final class CommandRunner {
 
     private static CommandLine wholeTree(CommandLine.IFactory factory) {
         CommandLine root = new CommandLine(Root.class, factory);
-        SUBCOMMANDS.forEach(subcommand -> root.addSubcommand(new CommandLine(subcommand, factory)));
+        CommandSections.commands().forEach(subcommand -> root.addSubcommand(new CommandLine(subcommand, factory)));
+        root.getHelpSectionMap()
+                .put(CommandLine.Model.UsageMessageSpec.SECTION_KEY_COMMAND_LIST, CommandSections::render);
         return root;
     }
 

@@ -2,7 +2,10 @@ package sfo.agent.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,6 +54,27 @@ class CommandLineInputTest {
     })
     void helpShowsTheCommandsPage(String command, String equivalent) {
         assertThat(outputWithoutAgent(command)).contains("Exit codes:").isEqualTo(outputWithoutAgent(equivalent));
+    }
+
+    @Test
+    void helpListsEveryCommandOnceUnderAHeading() {
+        Map<String, String> headings = new HashMap<>();
+        Pattern entry = Pattern.compile("(?m)^  (?!sfo )([a-z][a-z-]*)");
+        for (String section : outputWithoutAgent("-h").split("\n\n")) {
+            String heading = section.lines().findFirst().orElseThrow();
+            entry.matcher(section)
+                    .results()
+                    .forEach(command -> assertThat(headings.put(command.group(1), heading))
+                            .as(command.group(1))
+                            .isNull());
+        }
+
+        assertThat(headings)
+                .containsOnlyKeys(CommandRunner.tree(80, command -> {}).getHelp().subcommands().values().stream()
+                        .map(help -> help.commandSpec().name())
+                        .toList());
+        assertThat(headings.values()).allMatch(heading -> heading.matches("[A-Z].*:"));
+        assertThat(headings.get("failover")).isEqualTo(headings.get("undo")).isNotEqualTo(headings.get("share"));
     }
 
     @Test
