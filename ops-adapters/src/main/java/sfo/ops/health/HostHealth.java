@@ -104,14 +104,19 @@ public final class HostHealth implements HealthProbes {
         watched.servers.start();
         List<Fault> found = new ArrayList<>();
         boolean slow = false;
+        boolean held = false;
         for (VolumeWatch volume : watched.volumes.values()) {
             volume.probe().hangs(); // Samples the progress before the wait.
             volume.probe().await(now ? WriteProbe.HANG.plus(PROMPT) : PROMPT);
             volume.fault(call).ifPresent(found::add);
             slow |= volume.probe().isSlow();
+            held |= volume.below.waitsForReplica();
         }
         Set<String> offline = parts.offline.of(watched.group.name());
         // A server that waits for its storage is not at fault.
+        if (slow || held) {
+            watched.servers.onStorageWait();
+        }
         if (!slow && found.stream().noneMatch(Fault::isOutage)) {
             found.addAll(watched.servers.faults(now ? Duration.ZERO : PROMPT));
         }

@@ -40,6 +40,7 @@ final class ServerProbes {
 
     private final String group;
     private final Map<Server, Probe<Optional<Fault>>> probes = new LinkedHashMap<>();
+    private volatile long excusedUntil = System.nanoTime();
 
     ServerProbes(GroupDefinition definition) {
         group = definition.name();
@@ -79,11 +80,18 @@ final class ServerProbes {
         }));
     }
 
+    /** A request that was sent while the storage kept its server waiting may time out, and proves nothing. */
+    void onStorageWait() {
+        excusedUntil = System.nanoTime() + TIMEOUT.toNanos();
+    }
+
     List<Fault> faults(Duration wait) throws HostException {
         List<Fault> found = new ArrayList<>();
         for (Probe<Optional<Fault>> probe : probes.values()) {
             probe.await(wait);
-            probe.result().ifPresent(found::add);
+            probe.result()
+                    .filter(fault -> !fault.hangs() || System.nanoTime() - excusedUntil >= 0)
+                    .ifPresent(found::add);
         }
         return found;
     }

@@ -22,7 +22,8 @@ final class WriteProbe {
     /** For a volume without I/O counters, where only the time tells. */
     private static final Duration HANG_UNCOUNTED = Duration.ofSeconds(30);
 
-    private static final Duration LIMIT = Duration.ofHours(1);
+    /** A held write may wait for any length of time. */
+    private static final Duration LIMIT = Duration.ofDays(365);
 
     private final Exec exec;
     private final Path point;

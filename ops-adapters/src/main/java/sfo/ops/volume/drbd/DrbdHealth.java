@@ -63,7 +63,9 @@ final class DrbdHealth implements VolumeHealth {
 
     @Override
     public boolean waitsForReplica() {
-        return side.reported.filter(DrbdStatus::frozen).isPresent();
+        return side.reported
+                .filter(status -> status.frozen() || !status.quorum())
+                .isPresent();
     }
 
     /**

@@ -24,8 +24,8 @@ import sfo.ops.volume.nbd.GenericNetlink.Attributes;
  * doc/proto.md.
  */
 public final class NbdDevices {
-    /** How long requests wait for a core daemon that is started anew, before they fail. */
-    private static final Duration RECONNECT = Duration.ofSeconds(30);
+    /** Requests wait for a new core daemon until {@link #fail}, because its start may wait for the replica vote. */
+    private static final Duration RECONNECT = Duration.ofDays(365);
     /** What was on its way to one that is gone is sent anew only after this. */
     private static final Duration RESEND = Duration.ofSeconds(10);
     /** As loop devices have it: XFS refuses a device whose blocks are larger than those that it was made on. */

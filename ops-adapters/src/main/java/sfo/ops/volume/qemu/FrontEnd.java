@@ -25,12 +25,11 @@ import sfo.protocol.model.Volume;
 /**
  * Presents a primary volume to its host: as a device of the kernel's NBD client or, if that is unavailable, as a file
  * that a second storage daemon exports through FUSE. Both send their requests to the core daemon's socket and wait
- * while that daemon restarts. A volume keeps the method it started with.
+ * while that daemon restarts, without a limit, because the restart may wait for the replica vote. Only {@link #abort}
+ * fails them. A volume keeps the method it started with.
  */
 final class FrontEnd {
     private static final Logger LOG = LoggerFactory.getLogger(FrontEnd.class);
-    /** How long the second daemon waits for a core daemon that is started anew, before writes fail. */
-    private static final int RECONNECT_SECONDS = 30;
 
     private static final int ENOSYS = 38;
     private static final int ENOTSUP = 95;
@@ -149,7 +148,7 @@ final class FrontEnd {
                 "export",
                 CoreDaemon.NODE,
                 "reconnect-delay",
-                RECONNECT_SECONDS);
+                CoreDaemon.FOREVER_SECONDS);
         return List.of(
                 "--blockdev",
                 Json.text(refusingHoles(client)),

@@ -4,7 +4,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
@@ -30,6 +29,8 @@ final class QemuHealth implements VolumeHealth {
     private final QemuVolume side;
     private final Volume volume;
     private final DiskProbe disk;
+    /** The daemon that the last diagnosis has found to be silent without a reason. */
+    private volatile Optional<StorageDaemon> suspect = Optional.empty();
 
     QemuHealth(QemuMirror mirror, QemuVolume side, Volume volume) {
         this.mirror = mirror;
@@ -47,6 +48,9 @@ final class QemuHealth implements VolumeHealth {
     @Override
     public Optional<Fault> diagnose(Symptom symptom, Call call) throws HostException {
         Optional<MirrorRecord> record = side.record();
+        if (symptom == Symptom.NONE || !side.coreDaemon.running()) {
+            suspect = Optional.empty();
+        }
         if (record.isPresent() && symptom == Symptom.STUCK) {
             return hang(symptom); // In any role: a promotion that has failed must be reverted too.
         }
@@ -77,7 +81,8 @@ final class QemuHealth implements VolumeHealth {
     }
 
     private Optional<Fault> hang(Symptom symptom) throws HostException {
-        Optional<StorageDaemon> silent = silentDaemon();
+        Optional<StorageDaemon> silent = silentDaemon(symptom);
+        suspect = silent;
         if (silent.isPresent() && !side.coreDaemon.isBlockedInKernel()) {
             // A daemon also falls silent while it waits for asynchronous requests to its disk.
             return testDisk()
@@ -86,7 +91,7 @@ final class QemuHealth implements VolumeHealth {
         if (silent.isEmpty() && symptom == Symptom.STUCK) {
             return testDisk();
         }
-        return disk.hasProgressed() || (silent.isEmpty() && waitsForReplica())
+        return disk.hasProgressed() || (silent.isEmpty() && isCoreUnavailable())
                 ? Optional.empty()
                 : Optional.of(disk.fault(volume, "does not complete writes", true));
     }
@@ -99,10 +104,21 @@ final class QemuHealth implements VolumeHealth {
         return "the storage daemon of volume " + volume.name() + " " + problem;
     }
 
-    private Optional<StorageDaemon> silentDaemon() {
-        return Stream.of(side.coreDaemon, side.front.daemon)
-                .filter(daemon -> daemon.running() && !daemon.answers(Call.within(ANSWER)))
-                .findFirst();
+    /** The FUSE daemon does not answer while a request waits for the core daemon. Killing it would fail that request. */
+    private Optional<StorageDaemon> silentDaemon(Symptom symptom) {
+        if (isSilent(side.coreDaemon)) {
+            return Optional.of(side.coreDaemon);
+        }
+        boolean waiting = symptom != Symptom.STUCK && isCoreUnavailable();
+        return Optional.of(side.front.daemon).filter(front -> !waiting && isSilent(front));
+    }
+
+    private boolean isCoreUnavailable() {
+        return waitsForReplica() || !side.coreDaemon.running();
+    }
+
+    private static boolean isSilent(StorageDaemon daemon) {
+        return daemon.running() && !daemon.answers(Call.within(ANSWER));
     }
 
     @Override
@@ -112,7 +128,7 @@ final class QemuHealth implements VolumeHealth {
 
     @Override
     public void killHung(Call call) throws HostException {
-        Optional<StorageDaemon> silent = silentDaemon();
+        Optional<StorageDaemon> silent = suspect.filter(QemuHealth::isSilent);
         if (silent.isPresent()) {
             side.noteLink();
             silent.get().kill(call);

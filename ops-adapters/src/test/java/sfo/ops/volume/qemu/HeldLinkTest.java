@@ -12,7 +12,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import sfo.ops.volume.Appender;
+import sfo.ops.volume.VolumeHealth;
+import sfo.ops.volume.VolumeHealth.Symptom;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.Fault;
 import sfo.protocol.model.MirrorState.Hold;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Timings;
@@ -109,6 +112,30 @@ class HeldLinkTest {
         assertThatThrownBy(this::disconnect).hasMessageContaining("no majority");
         assertThat(rig.a.state(volume).sync()).isEqualTo(Sync.REPLICATING);
         assertThat(rig.a.state(volume).hold()).contains(Hold.ON);
+        awaitWrites();
+    }
+
+    @Test
+    void heldWritesAreNoHangAndOutliveTheAgentAndAHungCoreDaemon() throws Exception {
+        rig.cut();
+        rig.a.await(volume, Sync.BLOCKED);
+        rig.a.restartAgent();
+        rig.a.await(volume, Sync.BLOCKED);
+        VolumeHealth health = rig.a.mirror.health(GROUP, volume);
+        QemuVolume side = rig.a.mirror.side(GROUP, volume.name());
+        assertThat(health.diagnose(Symptom.HANGS, call())).isEmpty();
+
+        rig.exec.need(
+                call(), "kill", "-STOP", String.valueOf(side.coreDaemon.pid().orElseThrow()));
+        assertThat(health.diagnose(Symptom.HANGS, call()).map(Fault::kind)).contains(Fault.Kind.DAEMON);
+        health.killHung(call());
+        assertThat(side.coreDaemon.running()).isFalse();
+        health.diagnose(Symptom.HANGS, call());
+        health.killHung(call());
+        assertThat(side.front.running()).isTrue();
+
+        release(rig.a.state(volume).link(), false);
+        rig.a.promote(volume, FIRST);
         awaitWrites();
     }
 }

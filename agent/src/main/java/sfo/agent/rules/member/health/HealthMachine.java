@@ -66,6 +66,9 @@ public final class HealthMachine {
                 || context.operation().request(OperatorRequest.Change.class).isPresent();
         if (context.exists() && !context.isWitness() && !changing && !isRepairing()) {
             context.emit(check());
+        } else if (memory.faults().isEmpty() && isStalled()) {
+            // The agent was restarted during an operation. The host can free only the hung volumes that it knows.
+            context.emit(new MemberEffect.CheckHealth(context.definition(), Optional.empty()));
         }
     }
 
@@ -148,7 +151,24 @@ public final class HealthMachine {
     public Ladder.Rung rung(Fault fault) {
         long now = context.now().nanos();
         Duration age = Duration.ofNanos(now - current().seenAt().getOrDefault(fault.resource(), now));
-        return Ladder.rung(fault, age, repairs(fault));
+        Ladder.Rung rung = Ladder.rung(fault, age, repairs(fault));
+        return rung == Ladder.Rung.REPAIR && repairNeedsVote(fault) ? Ladder.Rung.WAIT : rung;
+    }
+
+    /** Whether a volume holds its writes for the replica vote. Whatever uses that volume then waits too. */
+    public boolean areWritesHeld() {
+        return replicas.states().stream().anyMatch(state -> state.has(MirrorState.Hold.WAITING));
+    }
+
+    /** Such a repair would only time out, and use up the attempts that are needed once a voter returns. */
+    private boolean repairNeedsVote(Fault fault) {
+        if (fault.kind() == Fault.Kind.DAEMON) {
+            // The first attempt kills a hung daemon, and asks for the vote.
+            return repairs(fault) > 0
+                    && context.journal().replicas().isOutdated()
+                    && !context.journal().mayWriteAlone();
+        }
+        return areWritesHeld();
     }
 
     // Repairs

@@ -41,9 +41,10 @@ public final class ServiceMonitor {
         }
     }
 
-    /** Nothing above failed storage can be restarted, and a probe of it may hang. */
+    /** Nothing above failed or held storage can be restarted, and a probe of it may hang. */
     private boolean isLeftToLadder() {
         return health.isRepairing()
+                || health.areWritesHeld()
                 || health.faults().stream()
                         .anyMatch(fault -> (fault.isOfStorage() && fault.isOutage())
                                 || fault.hangs()

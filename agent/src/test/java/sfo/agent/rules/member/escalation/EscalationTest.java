@@ -207,4 +207,18 @@ class EscalationTest {
         assertThat(b.on(new Input.Tick()).beat("a").health().orElseThrow().faults())
                 .isEmpty();
     }
+
+    @Test
+    void repairsNoServerWhileWritesAreHeld() {
+        String volume = MANUAL.volumes().get(0).name();
+        a.on(new Input.Mirrors(List.of(
+                new MirrorState("files", volume, Role.PRIMARY, A1, Sync.BLOCKED, Optional.of(NOON), 0, "link", "")
+                        .withHold(MirrorState.Hold.WAITING))));
+        find(a, SERVER);
+        assertThat(a.orders()).isEmpty();
+
+        a.on(mirror(Role.PRIMARY, Sync.SOLO, false));
+        find(a, SERVER);
+        assertThat(a.orders()).extracting(MemberEffect.Saga::order).containsExactly(new SagaRequest.Repair(SERVER, 1));
+    }
 }
