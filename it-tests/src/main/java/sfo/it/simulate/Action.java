@@ -81,7 +81,9 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         /** on the active appliance: adds or removes a unit; {@code number} says which */
         CHANGE_UNITS,
         /** on the active appliance or, one time in four, on {@code node}; {@code number} says which {@link Ailment} */
-        AILMENT
+        AILMENT,
+        /** messages from {@code node} to {@code other} take {@code number} seconds, until the networks are healed */
+        DELAY
     }
 
     private static final Set<Kind> TYPED = Set.of(
@@ -540,6 +542,7 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
                 + (Set.of(
                                         Kind.CUT,
                                         Kind.CUT_APART,
+                                        Kind.DELAY,
                                         Kind.CHANGE_MEMBERS,
                                         Kind.MOVE,
                                         Kind.REPLICA,
@@ -556,6 +559,7 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
                                         Kind.CHANGE_TERMS,
                                         Kind.CHANGE_UNITS,
                                         Kind.AILMENT,
+                                        Kind.DELAY,
                                         Kind.CHANGE_MEMBERS,
                                         Kind.CHANGE_INTERFACE,
                                         Kind.DISK_FAILS,

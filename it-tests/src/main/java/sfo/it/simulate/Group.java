@@ -30,6 +30,7 @@ final class Group {
     final World world;
     final int number;
     final Mirror mirror;
+    final GrantedVotes votes = new GrantedVotes();
     private final GroupDefinition first;
     /** The newest that is on any disk; the first one if there is none. */
     private GroupDefinition definition;

@@ -753,6 +753,8 @@ enum Mutation {
     CLEAR_THE_RECORD_EARLY(World.FIRST_AUTOMATIC, VoteDefects.clearingEarly()),
     /** elects a standby that a voter has recorded as outdated */
     IGNORE_THE_RECORD_OF_A_VOTER(World.FIRST_AUTOMATIC, VoteDefects.ignoringRecords(GroupMessage.Propose.Basis.RECORD)),
+    /** counts the refusal of an earlier proposal as a vote for the claim that the voter has only heard of */
+    COUNT_A_REFUSAL(World.FIRST_WITH_DELAYED_VOTES, VoteDefects.ignoringWhatWasProposed()),
     /** cedes a group to a standby that lacks writes */
     CEDE_WITHOUT_PROOF(World.FIRST_WITH_AILMENTS, HealthDefects.cedingWithoutProof()),
     /** neither repairs a fault nor hands over for it */
@@ -863,6 +865,7 @@ enum Mutation {
                 m.vote(),
                 lease,
                 m.health(),
+                m.election(),
                 m.monitor(),
                 m.resume(),
                 giver,

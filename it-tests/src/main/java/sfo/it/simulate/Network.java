@@ -1,6 +1,8 @@
 package sfo.it.simulate;
 
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 
 /** Three networks, each with every appliance, a host that always answers, and one-way cuts. */
@@ -16,6 +18,16 @@ final class Network {
     private record Way(int network, int from, int to) {}
 
     private final Set<Way> cut = new HashSet<>();
+    private final Map<Way, Long> delays = new HashMap<>();
+
+    /** Delays the agents' messages, as a congested TCP connection does. */
+    void delay(int from, int to, long millis) {
+        delays.put(new Way(LAN, from, to), millis);
+    }
+
+    long delayOf(int from, int to) {
+        return delays.isEmpty() ? 0 : delays.getOrDefault(new Way(LAN, from, to), 0L);
+    }
 
     boolean passes(int network, int from, int to) {
         return cut.isEmpty() || !cut.contains(new Way(network, from, to));
@@ -62,5 +74,6 @@ final class Network {
 
     void heal() {
         cut.clear();
+        delays.clear();
     }
 }

@@ -638,6 +638,7 @@ final class Part {
     }
 
     private void send(String to, GroupMessage sent) {
+        group.votes.onSent(sent);
         Part other = group.on(to);
         GroupMessage message = sent instanceof Beat beat && world.isBeforeUpgrade()
                 ? VoteDefects.copy(beat, beat.mirrors(), Optional.empty())
@@ -798,6 +799,11 @@ final class Part {
     private void order(String id, SagaRequest order) {
         if (order instanceof SagaRequest.Open o) {
             takesOver = o.kind() == SagaEvent.Kind.FAILOVER;
+            if (takesOver
+                    && memory.operation().orElseThrow().request() instanceof OperatorRequest.Failover failover
+                    && failover.request().override().isEmpty()) {
+                group.votes.check(state.definition().orElseThrow(), o.claim());
+            }
             if (takesOver && world.automatic) {
                 checkAutomatic(o);
             }

@@ -66,17 +66,27 @@ final class Simulation {
                 .findFirst();
     }
 
+    private record Schedule(int members, List<Action> actions) {}
+
     static Result run(Core core, long seed) {
+        long base = World.baseOf(seed);
+        Schedule schedule = seed >= World.FIRST_WITH_DELAYED_VOTES
+                ? new Schedule(DelayedVotes.VOTERS, DelayedVotes.schedule(new Random(seed)))
+                : schedule(base);
+        return run(core, seed, schedule.members(), schedule.actions());
+    }
+
+    private static Schedule schedule(long seed) {
         Random random = new Random(seed);
         int members = random.nextInt(3) > 0 ? 2 : 3 + random.nextInt(5);
         if (seed >= World.FIRST_WITH_AILMENTS) {
-            return runWithAilments(core, seed, random);
+            return withAilments(seed, random);
         }
         if (seed >= World.FIRST_INTERRUPTED) {
-            return run(core, seed, World.hasWitness(seed) ? 2 : 3, InterruptedOperations.schedule(random));
+            return new Schedule(World.hasWitness(seed) ? 2 : 3, InterruptedOperations.schedule(random));
         }
         if (seed >= World.FIRST_WITH_SPARES) {
-            return runLarger(core, seed, random);
+            return larger(seed, random);
         }
         List<Action> story = Action.story(random, World.appliances(seed, members), 4 + random.nextInt(16));
         List<Action> more = World.hasWitness(seed) ? Action.withTerms(random, story) : story;
@@ -108,11 +118,11 @@ final class Simulation {
             more = Action.withHaste(new Random(~seed), more);
         }
         int groups = Group.count(seed);
-        return run(core, seed, members, groups > 1 ? Action.among(random, more, groups) : more);
+        return new Schedule(members, groups > 1 ? Action.among(random, more, groups) : more);
     }
 
     /** No operator vouches for anything, so no lost write is excused. */
-    private static Result runWithAilments(Core core, long seed, Random random) {
+    private static Schedule withAilments(long seed, Random random) {
         int members = World.hasWitness(seed) || !World.isAutomatic(seed) ? 2 : 3;
         int nodes = World.appliances(seed, members);
         List<Action> story = Action.story(random, nodes, 1 + random.nextInt(6)).stream()
@@ -120,11 +130,11 @@ final class Simulation {
                         ? new Action(action.at(), Action.Kind.MOVE, action.node(), random.nextInt(members), 0)
                         : action)
                 .toList();
-        return run(core, seed, members, Action.withAilments(random, story, members));
+        return new Schedule(members, Action.withAilments(random, story, members));
     }
 
     /** One group with a mirrored volume and at least three voters. */
-    private static Result runLarger(Core core, long seed, Random random) {
+    private static Schedule larger(long seed, Random random) {
         boolean automatic = seed >= World.FIRST_AUTOMATIC;
         int members = automatic && World.hasWitness(seed)
                 ? 2 + random.nextInt(4) / 3
@@ -149,11 +159,11 @@ final class Simulation {
         if (automatic && seed % 10 == 9) {
             story = Action.withClocksSetBack(random, story, nodes);
         }
-        return run(core, seed, members, World.hasUnitsAndDrills(seed) ? Action.withUnitChanges(random, story) : story);
+        return new Schedule(members, World.hasUnitsAndDrills(seed) ? Action.withUnitChanges(random, story) : story);
     }
 
     static Result run(Core core, long seed, int members, List<Action> actions) {
-        World world = new World(core, seed, members);
+        World world = new World(core, World.baseOf(seed), members);
         Optional<World.Violation> violation = Optional.empty();
         try {
             play(world, actions);
@@ -249,6 +259,7 @@ final class Simulation {
                 world.tell(node.name + " and " + World.name(action.other()) + " are cut apart");
                 world.network.cutApart(action.node(), action.other());
             }
+            case DELAY -> world.network.delay(action.node(), action.other(), action.number() * 1_000L);
             case ISOLATE -> {
                 world.tell(node.name + " is isolated");
                 world.network.isolate(action.node(), world.nodes.size());

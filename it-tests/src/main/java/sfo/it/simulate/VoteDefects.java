@@ -17,7 +17,7 @@ import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.peer.GroupMessage.Propose;
 
-/** The {@link Mutation}s of the replica vote. */
+/** The {@link Mutation}s of elections and the replica vote. */
 final class VoteDefects {
     private VoteDefects() {}
 
@@ -87,6 +87,19 @@ final class VoteDefects {
                 return passedOn && message instanceof Beat beat
                         ? copy(beat, beat.mirrors(), Optional.of(state.replicas()))
                         : message;
+            }
+        };
+    }
+
+    static Core ignoringWhatWasProposed() {
+        return new Core() {
+            @Override
+            Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
+                Input seen = input instanceof Input.Received in && in.message() instanceof GroupMessage.Acknowledge a
+                        ? new Input.Received(new GroupMessage.Acknowledge(
+                                a.from(), a.group(), a.highest(), a.highest(), a.replicas()))
+                        : input;
+                return super.member(me, state, memory, now, seen);
             }
         };
     }

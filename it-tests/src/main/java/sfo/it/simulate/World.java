@@ -25,6 +25,7 @@ final class World {
     static final long FIRST_INTERRUPTED = 4_000_000_000L;
     static final long FIRST_WITH_AILMENTS = 5_000_000_000L;
     static final long FIRST_WITH_SHORT_LEASES = 6_000_000_000L;
+    static final long FIRST_WITH_DELAYED_VOTES = 7_000_000_000L;
     static final long WITH_UNITS_AND_DRILLS = 500_000_000L;
     /** Of every 500 automatic schedules, those from this one on start with agents that lack the vote. */
     static final long WITH_TIMING_RULE = 400;
@@ -123,6 +124,11 @@ final class World {
         for (int i = 0; i < appliances(seed, members); i++) {
             nodes.add(new Node(this, i));
         }
+    }
+
+    /** The seed below {@link #FIRST_WITH_DELAYED_VOTES} whose appliances and groups this seed uses. */
+    static long baseOf(long seed) {
+        return seed < FIRST_WITH_DELAYED_VOTES ? seed : seed - FIRST_WITH_DELAYED_VOTES;
     }
 
     static boolean isAutomatic(long seed) {
@@ -241,7 +247,7 @@ final class World {
         for (int i = 0; i < copies; i++) {
             long delay = chance(0.02) ? dice(4_000) : 1 + dice(40);
             if (reaches(from, to)) {
-                later(delay, () -> {
+                later(delay + network.delayOf(from.number, to.number), () -> {
                     if (reaches(from, to)) {
                         arrives.run();
                     }

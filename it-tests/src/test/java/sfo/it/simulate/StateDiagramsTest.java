@@ -28,6 +28,7 @@ import sfo.agent.rules.member.core.Moment;
 import sfo.agent.rules.member.core.Stage;
 import sfo.agent.rules.member.election.Claims;
 import sfo.agent.rules.member.election.ElectionMachine;
+import sfo.agent.rules.member.election.ElectionMemory;
 import sfo.agent.rules.member.election.ElectionState;
 import sfo.agent.rules.member.failover.FailoverState;
 import sfo.agent.rules.member.handover.GiverState;
@@ -152,8 +153,8 @@ class StateDiagramsTest {
             if (context.ownsClaim()) {
                 note(Machine.VOTE, me, context.claim().tag(), vote.state().name());
             }
-            ElectionMachine election =
-                    new ElectionMachine(context, liveness, lease, new Claims(context, liveness, vote, lease));
+            ElectionMachine election = new ElectionMachine(
+                    context, ElectionMemory.EMPTY, liveness, lease, new Claims(context, liveness, vote, lease));
             memory.liveness()
                     .responses()
                     .keySet()

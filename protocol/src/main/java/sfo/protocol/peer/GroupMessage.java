@@ -238,16 +238,29 @@ public sealed interface GroupMessage extends PeerMessage {
      *
      * @param highest the voter's highest claim: the proposed one, if it was accepted
      * @param replicas the voter's record, if it has one
+     * @param refusal why the voter refused, for people; empty if it did not, and from older agents
      */
     record Acknowledge(
             String from,
             String group,
             Claim proposed,
             Claim highest,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ReplicaRecord> replicas)
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ReplicaRecord> replicas,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) String refusal)
             implements GroupMessage {
         public Acknowledge {
             replicas = Objects.requireNonNullElse(replicas, Optional.empty());
+            refusal = Objects.requireNonNullElse(refusal, "");
+        }
+
+        /** With the fields of version 0.2.0. */
+        public Acknowledge(String from, String group, Claim proposed, Claim highest, Optional<ReplicaRecord> replicas) {
+            this(from, group, proposed, highest, replicas, "");
+        }
+
+        /** Whether this is a vote for the claim. A voter that refuses another proposal may merely have heard of it. */
+        public boolean grants(Claim claim) {
+            return proposed.equals(claim) && highest.equals(claim);
         }
 
         /** With the fields of version 0.1.0. */

@@ -69,7 +69,7 @@ final class Machines {
         lease = new LeaseMachine(context, memory.lease(), liveness);
         health = new HealthMachine(context, memory.health(), liveness, replicas);
         claims = new Claims(context, liveness, vote, lease);
-        election = new ElectionMachine(context, liveness, lease, claims);
+        election = new ElectionMachine(context, memory.election(), liveness, lease, claims);
         sagas = new Sagas(context, liveness);
         monitor = new ServiceMonitor(context, memory.monitor(), health);
         resume = new ResumeMachine(
@@ -96,6 +96,7 @@ final class Machines {
                 vote.memory(),
                 lease.memory(),
                 health.memory(),
+                election.memory(),
                 monitor.memory(),
                 resume.memory(),
                 giver.memory(),

@@ -2,6 +2,7 @@ package sfo.agent.rules.member;
 
 import java.util.Optional;
 import sfo.agent.rules.member.core.Operation;
+import sfo.agent.rules.member.election.ElectionMemory;
 import sfo.agent.rules.member.handover.GiverMemory;
 import sfo.agent.rules.member.handover.ReceiverMemory;
 import sfo.agent.rules.member.health.HealthMemory;
@@ -23,6 +24,7 @@ public record Memory(
         VoteMemory vote,
         LeaseMemory lease,
         HealthMemory health,
+        ElectionMemory election,
         MonitorMemory monitor,
         ResumeMemory resume,
         GiverMemory giver,
@@ -37,6 +39,7 @@ public record Memory(
                 VoteMemory.EMPTY,
                 LeaseMemory.fresh(nanos),
                 HealthMemory.EMPTY,
+                ElectionMemory.EMPTY,
                 MonitorMemory.fresh(nanos),
                 ResumeMemory.fresh(nanos),
                 GiverMemory.fresh(nanos),

@@ -17,6 +17,7 @@ import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.Moment;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.election.Vote;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.agent.rules.saga.SagaRequest;
 import sfo.agent.rules.saga.SagaState;
@@ -388,8 +389,8 @@ class MemberRulesTest {
                 decide(knows, again.memory(), 20, new Input.Received(new GroupMessage.Propose("a", "files", next)));
         assertThat(asked.events()).isEmpty();
         assertThat(asked.effects())
-                .containsExactly(
-                        new MemberEffect.Send("a", new GroupMessage.Acknowledge("b", "files", next, Claim.NONE)));
+                .filteredOn(MemberEffect.Send.class::isInstance)
+                .containsExactly(new MemberEffect.Send("a", Voting.refusal(Vote.ABSTAINING, "b", next, Claim.NONE)));
 
         GroupMessage fresh = new GroupMessage.Beat(
                 "a",

@@ -12,6 +12,7 @@ import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.Moment;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.election.Vote;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
 import sfo.protocol.events.GroupEvent;
@@ -133,5 +134,10 @@ public final class Voting {
                 .filter(MemberEffect.PassUntil.class::isInstance)
                 .map(act -> ((MemberEffect.PassUntil) act).nanos())
                 .toList();
+    }
+
+    /** The answer of a voter that has no record of the replicas. */
+    public static GroupMessage.Acknowledge refusal(Vote why, String from, Claim proposed, Claim highest) {
+        return new GroupMessage.Acknowledge(from, "files", proposed, highest, Optional.empty(), why.refusal());
     }
 }

@@ -1,6 +1,7 @@
 package sfo.agent.rules.member.election;
 
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -14,23 +15,38 @@ import sfo.protocol.peer.GroupMessage.Propose.Basis;
  *
  * @param group the definition that names the voters
  * @param basis why the candidate takes its replica for current; empty if it does not rely on that
- * @param answers by voter, the highest claim that it reported; a vote is an answer equal to {@code claim}
+ * @param answers by voter, its last answer to this claim
  */
-public record Ballot(GroupDefinition group, Claim claim, Optional<Basis> basis, Map<String, Claim> answers) {
+public record Ballot(
+        GroupDefinition group, Claim claim, Optional<Basis> basis, Map<String, GroupMessage.Acknowledge> answers) {
+    /** An answer to an earlier proposal is ignored. */
     public Ballot with(GroupMessage.Acknowledge answer) {
-        Map<String, Claim> all = new TreeMap<>(answers);
-        all.put(answer.from(), answer.highest());
+        if (!answer.proposed().equals(claim)) {
+            return this;
+        }
+        Map<String, GroupMessage.Acknowledge> all = new TreeMap<>(answers);
+        all.put(answer.from(), answer);
         return new Ballot(group, claim, basis, Collections.unmodifiableMap(all));
     }
 
     boolean isGrantedBy(String voter) {
-        return claim.equals(answers.get(voter));
+        GroupMessage.Acknowledge answer = answers.get(voter);
+        return answer != null && answer.grants(claim);
     }
 
     /** A higher claim that a voter reported. */
     public Optional<Claim> higherClaim() {
         return answers.values().stream()
+                .map(GroupMessage.Acknowledge::highest)
                 .filter(other -> other.compareTo(claim) > 0)
                 .findFirst();
+    }
+
+    /** One sentence for each voter that said why it refused. */
+    public List<String> refusals() {
+        return answers.values().stream()
+                .filter(answer -> !answer.refusal().isEmpty())
+                .map(answer -> answer.from() + " refused because " + answer.refusal())
+                .toList();
     }
 }

@@ -1,6 +1,7 @@
 package sfo.agent.rules.member.election;
 
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -26,12 +27,23 @@ public final class ElectionMachine {
     private final LivenessMachine liveness;
     private final LeaseMachine lease;
     private final Claims claims;
+    private ElectionMemory memory;
 
-    public ElectionMachine(DecisionContext context, LivenessMachine liveness, LeaseMachine lease, Claims claims) {
+    public ElectionMachine(
+            DecisionContext context,
+            ElectionMemory memory,
+            LivenessMachine liveness,
+            LeaseMachine lease,
+            Claims claims) {
         this.context = context;
         this.liveness = liveness;
         this.lease = lease;
         this.claims = claims;
+        this.memory = memory;
+    }
+
+    public ElectionMemory memory() {
+        return memory;
     }
 
     public ElectionState state() {
@@ -122,7 +134,21 @@ public final class ElectionMachine {
                         context.group(),
                         proposal.claim(),
                         conceal ? Claim.NONE : context.claim(),
-                        Optional.of(context.journal().replicas()).filter(record -> !record.isNone())));
+                        Optional.of(context.journal().replicas()).filter(record -> !record.isNone()),
+                        vote.refusal()));
+        if (vote != Vote.GRANTED) {
+            logRefusal(proposal, vote);
+        }
+    }
+
+    private void logRefusal(GroupMessage.Propose proposal, Vote vote) {
+        String text = "group " + context.group() + ": " + context.self() + " refused to vote for claim "
+                + proposal.claim().tag() + " because " + vote.refusal();
+        Map<String, String> logged = new HashMap<>(memory.logged());
+        if (!text.equals(logged.put(proposal.from(), text))) {
+            memory = new ElectionMemory(Map.copyOf(logged));
+            context.warn(text);
+        }
     }
 
     // The candidate

@@ -249,7 +249,7 @@ public final class FailoverMachine {
         String from = assessment.from();
         Set<String> available = election.availableVoters(assessment.group(), from);
         if (!isOverridden() && !GroupRules.suffice(assessment.group(), available)) {
-            operation.finish(FailoverRefusals.noMajority(assessment, available.size(), "are available"));
+            operation.finish(FailoverRefusals.noMajority(assessment, available.size(), "are available", List.of()));
             return;
         }
         operation.enterAndWait(new FailoverState.Fencing());
@@ -357,7 +357,11 @@ public final class FailoverMachine {
         } else if (hasResponded(state.takeover())) {
             operation.finish(FailoverRefusals.stillResponding(assessment));
         } else if (operation.hasWaited(CurrentOperation.PEER_TIMEOUT.plus(lease.voteDelay()))) {
-            operation.finish(FailoverRefusals.noMajority(assessment, votes.size(), "acknowledged the claim"));
+            operation.finish(FailoverRefusals.noMajority(
+                    assessment,
+                    votes.size(),
+                    "acknowledged the claim",
+                    state.ballot().refusals()));
         }
     }
 

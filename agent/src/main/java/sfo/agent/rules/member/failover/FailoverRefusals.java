@@ -71,8 +71,11 @@ final class FailoverRefusals {
     }
 
     /** @param verb what the counted voters are or did */
-    static Answer noMajority(Assessment assessment, int count, String verb) {
-        return because(assessment, "no majority of voters", tooFewVoters(assessment.group(), count, verb));
+    static Answer noMajority(Assessment assessment, int count, String verb, List<String> refusals) {
+        return because(
+                assessment,
+                "no majority of voters" + (refusals.isEmpty() ? "" : "; " + String.join("; ", refusals)),
+                tooFewVoters(assessment.group(), count, verb));
     }
 
     static Reason tooFewVoters(GroupDefinition group, int count, String verb) {

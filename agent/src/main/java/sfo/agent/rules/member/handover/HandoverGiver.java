@@ -378,7 +378,7 @@ public final class HandoverGiver {
     public void onVote(GroupMessage.Acknowledge answer) {
         if (state instanceof GiverState.Expired expired
                 && !expired.votes().isEmpty()
-                && answer.highest().equals(revocation(expired.offer()))) {
+                && answer.grants(revocation(expired.offer()))) {
             count(expired, answer.from());
         }
     }

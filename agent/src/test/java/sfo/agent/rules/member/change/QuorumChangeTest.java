@@ -38,6 +38,7 @@ import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.Operation;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.election.Vote;
 import sfo.agent.rules.saga.AdjustResult;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.agent.rules.saga.SagaRequest;
@@ -481,7 +482,7 @@ class QuorumChangeTest {
         assertThat(older.events()).isEmpty();
         assertThat(sent(older, "b"))
                 .contains(new GroupMessage.Definition("w", "files", mine, A1))
-                .contains(new GroupMessage.Acknowledge("w", "files", B2, A1));
+                .contains(Voting.refusal(Vote.OTHER_DEFINITION, "w", B2, A1));
         Decision newer = MemberRules.on(w, state, Memory.fresh(0), at(0), asks(mine.version() + 1));
         assertThat(newer.events()).isEmpty();
         assertThat(sent(newer, "b")).contains(new GroupMessage.AskDefinition("w", "files"));

@@ -23,6 +23,7 @@ import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.group.LeaseRules;
 import sfo.agent.rules.member.OneMember;
+import sfo.agent.rules.member.Voting;
 import sfo.agent.rules.member.core.Assessment;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.MemberEffect;
@@ -393,7 +394,7 @@ class ClaimsTest {
             c.hears(new GroupMessage.Propose("e", "files", late));
             assertThat(c.events()).isEmpty();
             assertThat(c.sent())
-                    .containsExactly(new MemberEffect.Send("e", new GroupMessage.Acknowledge("c", "files", late, B2)));
+                    .containsExactly(new MemberEffect.Send("e", Voting.refusal(Vote.OUTRANKED, "c", late, B2)));
         }
     }
 
@@ -404,7 +405,7 @@ class ClaimsTest {
         c.at(1_000).hears(Sample.serving("a", A1));
         GroupMessage.Propose propose = new GroupMessage.Propose("b", "files", B2);
         assertThat(c.at(3_900).hears(propose).sent())
-                .containsExactly(new MemberEffect.Send("b", new GroupMessage.Acknowledge("c", "files", B2, A1)));
+                .containsExactly(new MemberEffect.Send("b", Voting.refusal(Vote.ACTIVE_MAY_SERVE, "c", B2, A1)));
         assertThat(c.at(4_000).hears(propose).sent())
                 .containsExactly(new MemberEffect.Send("b", new GroupMessage.Acknowledge("c", "files", B2, B2)));
     }

@@ -7,6 +7,7 @@ import sfo.agent.rules.Sample;
 import sfo.agent.rules.member.OneMember;
 import sfo.agent.rules.member.Voting;
 import sfo.agent.rules.member.core.DecisionContext;
+import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.member.replication.LocalReplicas;
@@ -34,7 +35,8 @@ class ElectionMachineTest {
         LeaseMachine lease = new LeaseMachine(context, voter.memory.lease(), liveness);
         ReplicaVote vote = new ReplicaVote(
                 context, VoteMemory.EMPTY, liveness, new LocalReplicas(context, ReplicaMemory.EMPTY, liveness));
-        return new ElectionMachine(context, liveness, lease, new Claims(context, liveness, vote, lease))
+        return new ElectionMachine(
+                        context, ElectionMemory.EMPTY, liveness, lease, new Claims(context, liveness, vote, lease))
                 .vote(new GroupMessage.Propose("c", "files", claim, version, "run:" + markMillis * 1_000_000));
     }
 
@@ -60,9 +62,7 @@ class ElectionMachineTest {
 
     @Test
     void yieldsAsACandidateOnlyToAHigherClaim() {
-        b.stored(n -> new GroupEvent.Leased(n, Voting.A1, Voting.NOON))
-                .wants(OneMember.failover())
-                .proved(OneMember.failover(), "a");
+        candidate();
 
         assertThat(vote(b, Sample.claim(1, "c"))).isEqualTo(Vote.OWN_CLAIM_HIGHER);
         assertThat(vote(b, Sample.claim(3, "c"))).isEqualTo(Vote.GRANTED);
@@ -91,5 +91,36 @@ class ElectionMachineTest {
 
         assertThat(vote(b, PROPOSED)).isEqualTo(Vote.GRANTED);
         assertThat(vote(b, Sample.claim(2, "d"))).isEqualTo(Vote.OUTRANKED);
+    }
+
+    @Test
+    void logsARepeatedRefusalOnce() {
+        var stale = new GroupMessage.Propose("c", "files", PROPOSED, GROUP.version(), "run:0");
+        assertThat(b.hears(stale).effects(MemberEffect.Warn.class))
+                .singleElement()
+                .asString()
+                .contains(Vote.STALE.refusal());
+        assertThat(b.hears(stale).effects(MemberEffect.Warn.class)).isEmpty();
+    }
+
+    @Test
+    void doesNotCountTheRefusalOfAnEarlierProposal() {
+        Claim claim = candidate().voting();
+        b.hears(Voting.refusal(Vote.STALE, "w", Sample.claim(2, "b"), claim));
+        assertThat(b.state.claim()).isEqualTo(Voting.A1);
+        b.hears(new GroupMessage.Acknowledge("w", "files", claim, claim));
+        assertThat(b.state.claim()).isEqualTo(claim);
+    }
+
+    @Test
+    void tellsTheOperatorWhyAVoterRefused() {
+        b.hears(Voting.refusal(Vote.ABSTAINING, "w", candidate().voting(), Claim.NONE));
+        assertThat(b.at(60_000).tick().answer().text()).contains(Vote.ABSTAINING.refusal());
+    }
+
+    private OneMember candidate() {
+        return b.stored(n -> new GroupEvent.Leased(n, Voting.A1, Voting.NOON))
+                .wants(OneMember.failover())
+                .proved(OneMember.failover(), "a");
     }
 }

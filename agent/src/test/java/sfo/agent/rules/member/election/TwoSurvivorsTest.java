@@ -11,6 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.member.OneMember;
+import sfo.agent.rules.member.Voting;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.protocol.control.ExitCode;
@@ -62,7 +63,7 @@ class TwoSurvivorsTest {
         b.at(600).hears(new GroupMessage.Propose("a", "files", lower));
         assertThat(b.sent())
                 .containsExactly(new MemberEffect.Send(
-                        "a", new GroupMessage.Acknowledge("b", "files", lower, Sample.claim(1, "a"))));
+                        "a", Voting.refusal(Vote.OWN_CLAIM_HIGHER, "b", lower, Sample.claim(1, "a"))));
         assertThat(b.memory.operation()).isPresent();
     }
 

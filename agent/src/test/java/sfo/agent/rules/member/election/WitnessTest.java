@@ -131,7 +131,7 @@ class WitnessTest {
         Claim b2 = Voting.B2;
         Input asked = new Input.Received(new GroupMessage.Propose("b", "files", b2, VERSION, "run:16000000000"));
         Decision early = on(W, state, heard, 16_249, asked);
-        assertThat(sent(early, "b")).containsExactly(new GroupMessage.Acknowledge("w", "files", b2, A1));
+        assertThat(sent(early, "b")).containsExactly(Voting.refusal(Vote.ACTIVE_MAY_SERVE, "w", b2, A1));
         // a stale proposal, for example one queued while this appliance was frozen
         assertThat(on(W, state, early, 21_000, asked).events()).isEmpty();
         Decision late = on(W, state, early, 16_250, asked);

@@ -15,12 +15,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.Says;
 import sfo.agent.rules.member.OneMember;
+import sfo.agent.rules.member.Voting;
 import sfo.agent.rules.member.core.Answers;
 import sfo.agent.rules.member.core.Assessment;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.Operation;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.election.Vote;
 import sfo.agent.rules.saga.SagaRequest;
 import sfo.agent.rules.saga.SagaViews;
 import sfo.protocol.control.Answer;
@@ -598,7 +600,7 @@ class FailoverMachineTest {
             busy.hears(new GroupMessage.Propose("b", "files", B2));
             assertThat(busy.events()).isEmpty();
             assertThat(busy.sent())
-                    .containsExactly(new MemberEffect.Send("b", new GroupMessage.Acknowledge("a", "files", B2, A1)));
+                    .containsExactly(new MemberEffect.Send("b", Voting.refusal(Vote.SERVING, "a", B2, A1)));
         }
     }
 

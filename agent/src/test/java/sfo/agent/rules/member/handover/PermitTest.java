@@ -13,9 +13,11 @@ import sfo.agent.rules.Sample;
 import sfo.agent.rules.Says;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.member.OneMember;
+import sfo.agent.rules.member.Voting;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.election.Vote;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.agent.rules.saga.SagaRequest;
 import sfo.agent.rules.saga.SagaState;
@@ -339,6 +341,8 @@ class PermitTest {
         b.at(22_000).tick().on(new Input.ReceiverProbed(OFFER, true));
         assertThat(b.answer().exit()).isEqualTo(ExitCode.NEEDS_ATTENTION);
         b.hears(new GroupMessage.Acknowledge("w", "files", back, OFFER));
+        assertThat(b.told("files-2")).isEmpty();
+        b.hears(Voting.refusal(Vote.STALE, "w", B2, back)); // w has only heard of the claim.
         assertThat(b.told("files-2")).isEmpty();
         b.hears(new GroupMessage.Acknowledge("w", "files", back, back));
         assertThat(outcome(b))

@@ -18,12 +18,14 @@ import sfo.agent.rules.member.MemberRules;
 import sfo.agent.rules.member.MemberStatus;
 import sfo.agent.rules.member.Memory;
 import sfo.agent.rules.member.OneMember;
+import sfo.agent.rules.member.Voting;
 import sfo.agent.rules.member.core.Assessment;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.Moment;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.election.Vote;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
@@ -247,7 +249,7 @@ class LeaseMachineTest {
         Decision early = MemberRules.on(B, state, heard.memory(), at(12_000), proposal);
         assertThat(early.effects())
                 .contains(new MemberEffect.Send(
-                        "c", new GroupMessage.Acknowledge("b", "files", Sample.claim(2, "c"), A1)));
+                        "c", Voting.refusal(Vote.ACTIVE_MAY_SERVE, "b", Sample.claim(2, "c"), A1)));
         Decision late = MemberRules.on(B, state, early.memory(), at(17_000), proposal);
         assertThat(after(state, late).claim()).isEqualTo(Sample.claim(2, "c"));
     }
@@ -262,10 +264,10 @@ class LeaseMachineTest {
         assertThat(c.state.claim()).isEqualTo(b2);
         GroupMessage.Propose asked = new GroupMessage.Propose("b", "files", b2);
         assertThat(c.at(12_000).hears(asked).effects(MemberEffect.Send.class))
-                .contains(new MemberEffect.Send("b", new GroupMessage.Acknowledge("c", "files", b2, Claim.NONE)));
+                .contains(new MemberEffect.Send("b", Voting.refusal(Vote.ACTIVE_MAY_SERVE, "c", b2, Claim.NONE)));
         // 5 s, and 1.25 s for drift
         assertThat(c.at(16_249).hears(asked).effects(MemberEffect.Send.class))
-                .contains(new MemberEffect.Send("b", new GroupMessage.Acknowledge("c", "files", b2, Claim.NONE)));
+                .contains(new MemberEffect.Send("b", Voting.refusal(Vote.ACTIVE_MAY_SERVE, "c", b2, Claim.NONE)));
         assertThat(c.at(16_250).hears(asked).effects(MemberEffect.Send.class))
                 .contains(new MemberEffect.Send("b", new GroupMessage.Acknowledge("c", "files", b2, b2)));
     }
@@ -323,7 +325,7 @@ class LeaseMachineTest {
         OneMember a = OneMember.serving("a", five, A1).at(1_000).on(beat("d", b2, Map.of(), false));
         assertThat(a.state.openOperation()).as("a is releasing the group").isPresent();
         assertThat(a.hears(new GroupMessage.Propose("b", "files", b2)).effects(MemberEffect.Send.class))
-                .contains(new MemberEffect.Send("b", new GroupMessage.Acknowledge("a", "files", b2, Claim.NONE)));
+                .contains(new MemberEffect.Send("b", Voting.refusal(Vote.SERVING, "a", b2, Claim.NONE)));
     }
 
     // --- the active appliance

@@ -1,0 +1,33 @@
+package sfo.it.simulate;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import sfo.agent.rules.group.GroupRules;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.peer.GroupMessage;
+
+/** Counts the votes as the voters send them, independently of the candidate's own count. */
+final class GrantedVotes {
+    private final Map<Claim, Set<String>> granted = new HashMap<>();
+
+    void onSent(GroupMessage message) {
+        if (message instanceof GroupMessage.Acknowledge answer
+                && answer.highest().equals(answer.proposed())) {
+            voters(answer.proposed()).add(answer.from());
+        }
+    }
+
+    /** Called when a failover without an override starts. */
+    void check(GroupDefinition group, Claim claim) {
+        if (!GroupRules.suffice(group, voters(claim))) {
+            throw new World.Violation("majority", claim.tag() + " was granted only by " + voters(claim));
+        }
+    }
+
+    private Set<String> voters(Claim claim) {
+        return granted.computeIfAbsent(claim, any -> new TreeSet<>(Set.of(claim.appliance())));
+    }
+}
