@@ -76,7 +76,7 @@ final class ShutdownHandover implements Part {
                     .filter(any -> view.servedHere() && group.autoFailover().isPresent());
             if (to.isPresent()) {
                 Answer answer =
-                        await(operations.moves().move(group.name(), to.get(), false, OPERATOR, news -> {}), call);
+                        await(operations.moves().move(group.name(), to.get(), false, true, OPERATOR, news -> {}), call);
                 if (answer.exit() == ExitCode.DONE) {
                     LOG.info("system shutdown: group {} has moved to {}", group.name(), to.get());
                 } else {

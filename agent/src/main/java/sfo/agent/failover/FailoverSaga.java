@@ -432,7 +432,7 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
                 runner.release(saga, step, state.goesBackTo(step)),
                 (o, e) -> new Submit(
                         e == null
-                                ? new SagaInput.Reverted(step.id(), o.error(), o.millis())
+                                ? new SagaInput.Reverted(step.id(), o.error(), o.millis(), o.evicted())
                                 : new SagaInput.Reverted(step.id(), cause(e), 0)));
     }
 

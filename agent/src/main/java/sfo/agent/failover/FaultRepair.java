@@ -46,7 +46,9 @@ final class FaultRepair {
                     return "";
                 }));
             }
-            actions.add(() -> runner.revert(saga, step, Facts.NOTHING).thenApply(outcome -> error(step, outcome)));
+            Facts stopped =
+                    sequence.check().equals(Optional.of(step)) ? Facts.NOTHING.withForcedUnmount() : Facts.NOTHING;
+            actions.add(() -> runner.revert(saga, step, stopped).thenApply(outcome -> error(step, outcome)));
         }
         // With the mount's tag, a release of the group ends the check.
         sequence.check()

@@ -2,16 +2,19 @@ package sfo.agent.failover;
 
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,7 +44,11 @@ public final class StepRunner implements AutoCloseable {
     final SystemShutdown shutdown = new SystemShutdown();
 
     /** How an act ended. {@code error} is empty if it is as it should be. */
-    public record Outcome(String error, long millis) {
+    public record Outcome(String error, long millis, List<String> evicted) {
+        public Outcome(String error, long millis) {
+            this(error, millis, List.of());
+        }
+
         public boolean ok() {
             return error.isEmpty();
         }
@@ -156,11 +163,28 @@ public final class StepRunner implements AutoCloseable {
 
     /** Reverts to {@code before}; first ends what is left of the step's commands. */
     public CompletionStage<Outcome> revert(String saga, Step step, Facts before) {
+        List<String> evicted = new CopyOnWriteArrayList<>();
+        Consumer<String> onEviction = holder -> {
+            log.warn(
+                    "{}: ending {}, which holds {}",
+                    saga,
+                    holder,
+                    step.resource().title());
+            evicted.add(holder);
+        };
         return acting(step, true, () -> {
-            host.endOrphans(tag(saga, step), call(saga, step));
-            adapter(step.resource()).revert(step.resource(), before, call(saga, step));
-            return null;
-        });
+                    host.endOrphans(tag(saga, step), call(saga, step));
+                    Call call = call(saga, step);
+                    adapter(step.resource())
+                            .revert(
+                                    step.resource(),
+                                    before,
+                                    before.forcesUnmount()
+                                            ? new Call(call.tag(), call.deadlineNanos(), onEviction)
+                                            : call);
+                    return null;
+                })
+                .thenApply(outcome -> new Outcome(outcome.error(), outcome.millis(), List.copyOf(evicted)));
     }
 
     /** As {@link #revert}, when the group is released. What waits for a failed volume could not be stopped otherwise. */

@@ -12,7 +12,8 @@ import sfo.protocol.model.Reason;
 /** Planned changes of where groups are served. Any member accepts them. */
 public interface MoveOperations {
     /** Hands the group over to another member. The body of a dry run is the plan that the active appliance would revert. */
-    CompletionStage<Answer> move(String group, String to, boolean dryRun, Operator by, Consumer<Progress> progress);
+    CompletionStage<Answer> move(
+            String group, String to, boolean dryRun, boolean force, Operator by, Consumer<Progress> progress);
 
     /** What the group's clients would lose in a move or an undo now. Empty if the active appliance does not answer. */
     CompletionStage<List<Reason>> costs(String group);
@@ -22,7 +23,7 @@ public interface MoveOperations {
 
     /** Starts or ends an appliance's maintenance in all of its groups. Starting it moves the groups away. */
     CompletionStage<Answer> maintenance(
-            String appliance, boolean on, boolean dryRun, Operator by, Consumer<Progress> progress);
+            String appliance, boolean on, boolean dryRun, boolean force, Operator by, Consumer<Progress> progress);
 
     /**
      * Makes {@code to} the standby. Ends when its resync has finished, or has run long enough for an estimate.

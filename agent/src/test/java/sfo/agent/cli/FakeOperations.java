@@ -416,8 +416,8 @@ public final class FakeOperations
 
     @Override
     public CompletionStage<Answer> move(
-            String g, String to, boolean dryRun, Requests.Operator by, Consumer<Progress> listener) {
-        return act(new Requests.Planned(g, Requests.Planned.Kind.MOVE, to, dryRun), by, listener);
+            String g, String to, boolean dryRun, boolean force, Requests.Operator by, Consumer<Progress> listener) {
+        return act(new Requests.Planned(g, Requests.Planned.Kind.MOVE, to, dryRun, force), by, listener);
     }
 
     /** What every handover would cost. */
@@ -440,7 +440,12 @@ public final class FakeOperations
 
     @Override
     public CompletionStage<Answer> maintenance(
-            String appliance, boolean on, boolean dryRun, Requests.Operator by, Consumer<Progress> listener) {
+            String appliance,
+            boolean on,
+            boolean dryRun,
+            boolean force,
+            Requests.Operator by,
+            Consumer<Progress> listener) {
         return act(List.of("maintenance", appliance, on, dryRun), by, listener);
     }
 

@@ -288,7 +288,8 @@ enum Mutation {
                     s.permitted(),
                     s.handOver(),
                     s.adjusting(),
-                    s.ended());
+                    s.ended(),
+                    List.of());
         }
     }),
     /** of two claims of one generation takes the one that sorts higher */

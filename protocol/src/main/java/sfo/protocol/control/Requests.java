@@ -64,15 +64,34 @@ public final class Requests {
         }
     }
 
-    public record Undo(String group, boolean acceptLoss, boolean dryRun) {}
+    /** @param force as in {@link Planned} */
+    public record Undo(
+            String group,
+            boolean acceptLoss,
+            boolean dryRun,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean force) {
+        public Undo(String group, boolean acceptLoss, boolean dryRun) {
+            this(group, acceptLoss, dryRun, false);
+        }
+    }
 
     /**
      * A planned action on a healthy group. Any member accepts it and forwards it to the active appliance, so the names of
      * the kinds are part of the peer protocol.
      *
      * @param appliance the destination, the new home, or the appliance that enters or leaves maintenance
+     * @param force whether a move ends the local processes that hold a volume, instead of being refused
      */
-    public record Planned(String group, Kind kind, String appliance, boolean dryRun) {
+    public record Planned(
+            String group,
+            Kind kind,
+            String appliance,
+            boolean dryRun,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean force) {
+        public Planned(String group, Kind kind, String appliance, boolean dryRun) {
+            this(group, kind, appliance, dryRun, false);
+        }
+
         public enum Kind {
             MOVE,
             ADOPT,

@@ -1,8 +1,10 @@
 package sfo.protocol.events;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.Nulls;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -78,9 +80,35 @@ public sealed interface SagaEvent extends StoredEvent {
 
     record InverseIntended(long ordinal, String step, Instant at) implements SagaEvent {}
 
-    record StepUndone(long ordinal, String step, long millis, Instant at) implements SagaEvent {}
+    /** @param evicted the local processes and mounts that were ended because they held the step's volume */
+    record StepUndone(
+            long ordinal,
+            String step,
+            long millis,
+            Instant at,
 
-    record InverseFailed(long ordinal, String step, String why, int attempt, Instant at) implements SagaEvent {}
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
+            List<String> evicted)
+            implements SagaEvent {
+        public StepUndone(long ordinal, String step, long millis, Instant at) {
+            this(ordinal, step, millis, at, List.of());
+        }
+    }
+
+    record InverseFailed(
+            long ordinal,
+            String step,
+            String why,
+            int attempt,
+            Instant at,
+
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
+            List<String> evicted)
+            implements SagaEvent {
+        public InverseFailed(long ordinal, String step, String why, int attempt, Instant at) {
+            this(ordinal, step, why, attempt, at, List.of());
+        }
+    }
 
     /** @param move whether the operator asked for a move instead of an undo; only the wording differs */
     record UndoRequested(
@@ -89,8 +117,13 @@ public sealed interface SagaEvent extends StoredEvent {
             String user,
             String reason,
             Instant at,
-            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean move)
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean move,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean force)
             implements SagaEvent {
+        public UndoRequested(long ordinal, String to, String user, String reason, Instant at, boolean move) {
+            this(ordinal, to, user, reason, at, move, false);
+        }
+
         public UndoRequested(long ordinal, String to, String user, String reason, Instant at) {
             this(ordinal, to, user, reason, at, false);
         }

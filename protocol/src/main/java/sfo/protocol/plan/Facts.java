@@ -31,6 +31,15 @@ public record Facts(@JsonValue Map<String, String> values) {
         return new Facts(map);
     }
 
+    /** Asks the revert of a file system to end what holds it, and to report each holder as the call's progress. */
+    public Facts withForcedUnmount() {
+        return with("unmount", "forced");
+    }
+
+    public boolean forcesUnmount() {
+        return get("unmount").equals("forced");
+    }
+
     public String get(String key) {
         return values.getOrDefault(key, "");
     }

@@ -40,6 +40,10 @@ final class StoredMoves {
                         ""),
                 "saga-event.undo-requested.move",
                 new SagaEvent.UndoRequested(10, "b", "root", "kernel update", Stored.AT, true),
+                "saga-event.undo-requested.force",
+                new SagaEvent.UndoRequested(10, "b", "root", "", Stored.AT, true, true),
+                "saga-event.step-undone.evicted",
+                new SagaEvent.StepUndone(12, "storage.mount.tank", 70, Stored.AT, List.of("vi (process 7)")),
                 "group-message.permit.move",
                 new GroupMessage.Permit(
                         "a",

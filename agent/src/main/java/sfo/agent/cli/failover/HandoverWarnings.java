@@ -10,6 +10,9 @@ import sfo.protocol.model.Reason;
 
 /** Tells the operator beforehand what a move, an undo or maintenance costs the clients. */
 final class HandoverWarnings {
+    static final String FORCE =
+            "End the local processes and mounts that hold a volume, and proceed even if a broken share, a broken LUN or an unreachable domain would leave some clients without service.";
+
     private HandoverWarnings() {}
 
     /** Asks only at a terminal, because scripts run these commands without {@code -y}. */

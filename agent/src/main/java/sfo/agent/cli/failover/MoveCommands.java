@@ -43,6 +43,9 @@ final class MoveCommands {
         @Option(names = "--dry-run", description = "Run the checks and show the plan without making changes.")
         boolean dryRun;
 
+        @Option(names = "--force", description = HandoverWarnings.FORCE)
+        boolean force;
+
         @Override
         boolean undoes() {
             return true;
@@ -59,7 +62,7 @@ final class MoveCommands {
                     () -> follow(
                             "move",
                             name,
-                            news -> operations().moves().move(name, destination, dryRun, operator(), news)));
+                            news -> operations().moves().move(name, destination, dryRun, force, operator(), news)));
             return answer.body().orElse("") instanceof Views.PlanView
                     ? new Answer(
                             answer.exit(),
@@ -119,6 +122,9 @@ final class MoveCommands {
         @Option(names = "--dry-run", description = "Run the checks and show where each group would go.")
         boolean dryRun;
 
+        @Option(names = "--force", description = HandoverWarnings.FORCE)
+        boolean force;
+
         @Override
         protected Answer run() {
             if (!List.of("on", "off").contains(state)) {
@@ -139,7 +145,7 @@ final class MoveCommands {
                             "",
                             news -> operations()
                                     .moves()
-                                    .maintenance(name, state.equals("on"), dryRun, operator(), news)));
+                                    .maintenance(name, state.equals("on"), dryRun, force, operator(), news)));
         }
     }
 }

@@ -111,6 +111,9 @@ final class RecoveryCommands {
                         "Proceed even if the other appliance has writes that were never replicated. They are kept as a split-brain copy.")
         boolean acceptLoss;
 
+        @Option(names = "--force", description = HandoverWarnings.FORCE)
+        boolean force;
+
         @Option(names = "--dry-run", description = "Run the checks and show the plan without making changes.")
         boolean dryRun;
 
@@ -131,7 +134,7 @@ final class RecoveryCommands {
                             name,
                             news -> operations()
                                     .failovers()
-                                    .undo(new Requests.Undo(name, acceptLoss, dryRun), operator(), news)));
+                                    .undo(new Requests.Undo(name, acceptLoss, dryRun, force), operator(), news)));
         }
     }
 

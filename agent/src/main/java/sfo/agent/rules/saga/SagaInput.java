@@ -29,15 +29,19 @@ public sealed interface SagaInput extends SagaRequest {
 
     record Applied(String step, String error, long millis) implements SagaInput {}
 
-    record Reverted(String step, String error, long millis) implements SagaInput {}
+    record Reverted(String step, String error, long millis, List<String> evicted) implements SagaInput {
+        public Reverted(String step, String error, long millis) {
+            this(step, error, millis, List.of());
+        }
+    }
 
     /** After a restart: all that was done is still there, but for {@code missing}, if that is not empty. */
     record Checked(String missing) implements SagaInput {}
 
     /** Replay the inverses, then hand over. */
-    record Undo(String to, String user, String reason, boolean move) implements SagaInput {
+    record Undo(String to, String user, String reason, boolean move, boolean force) implements SagaInput {
         public Undo(String to, String user, String reason) {
-            this(to, user, reason, false);
+            this(to, user, reason, false, false);
         }
     }
 

@@ -74,15 +74,16 @@ public final class SagaRules {
             if (state.marks().get(in.step()) == Mark.UNDOING) {
                 int failures = state.attempts().getOrDefault(in.step(), 0) + 1;
                 t.store(n -> in.error().isEmpty()
-                        ? new SagaEvent.StepUndone(n, in.step(), in.millis(), now)
-                        : new SagaEvent.InverseFailed(n, in.step(), in.error(), failures, now));
+                        ? new SagaEvent.StepUndone(n, in.step(), in.millis(), now, in.evicted())
+                        : new SagaEvent.InverseFailed(n, in.step(), in.error(), failures, now, in.evicted()));
                 t.advance();
             }
         } else if (input instanceof SagaInput.Checked in) {
             checked(t, in);
         } else if (input instanceof SagaInput.Undo in) {
             if (!state.back() && state.opened().isPresent()) {
-                t.store(n -> new SagaEvent.UndoRequested(n, in.to(), in.user(), in.reason(), now, in.move()));
+                t.store(n ->
+                        new SagaEvent.UndoRequested(n, in.to(), in.user(), in.reason(), now, in.move(), in.force()));
                 t.turnBack(in.move() ? "move" : "undo");
             }
             t.advance();

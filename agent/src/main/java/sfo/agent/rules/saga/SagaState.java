@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import sfo.protocol.events.SagaEvent;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Phase;
@@ -22,6 +23,7 @@ import sfo.protocol.plan.Step;
  * @param back whether the saga is running the inverses
  * @param wasOpen whether an interface was, or may have been, open when the saga turned back, so that clients may have
  *     written data
+ * @param evicted the local processes and mounts that were ended because they held a volume
  */
 public record SagaState(
         long ordinal,
@@ -38,7 +40,8 @@ public record SagaState(
         Optional<SagaEvent.Permitted> permitted,
         Optional<SagaEvent.HandOverEnded> handOver,
         Optional<SagaEvent.AdjustIntended> adjusting,
-        Optional<SagaEvent.Ended> ended) {
+        Optional<SagaEvent.Ended> ended,
+        List<String> evicted) {
     public enum Mark {
         WAITING,
         /** its intent is stored: it acts, or its agent died while it did */
@@ -77,7 +80,8 @@ public record SagaState(
             Optional.empty(),
             Optional.empty(),
             Optional.empty(),
-            Optional.empty());
+            Optional.empty(),
+            List.of());
 
     public Plan plan() {
         return opened.orElseThrow().plan();
@@ -96,6 +100,12 @@ public record SagaState(
      * what was there of the group alone before, left by a former operation or found by an agent that lost its journal, goes too.
      */
     public Facts goesBackTo(Step step) {
+        // Only a planned handover can be given up if a volume is busy. Any other release must complete.
+        boolean force = undo.map(SagaEvent.UndoRequested::force).orElse(true);
+        return force && ShutdownRules.isFileSystem(step) ? released(step).withForcedUnmount() : released(step);
+    }
+
+    private Facts released(Step step) {
         Resource resource = step.resource();
         if (!wasOpen) {
             return before(step);
@@ -174,9 +184,10 @@ public record SagaState(
             return next.mark(
                     e.step(), Mark.UNDOING, notes.getOrDefault(e.step(), ""), 0, attempts.getOrDefault(e.step(), 0));
         } else if (event instanceof SagaEvent.StepUndone e) {
-            return next.mark(e.step(), Mark.UNDONE, notes.getOrDefault(e.step(), ""), e.millis(), 0);
+            return at(e.ordinal(), e.evicted())
+                    .mark(e.step(), Mark.UNDONE, notes.getOrDefault(e.step(), ""), e.millis(), 0);
         } else if (event instanceof SagaEvent.InverseFailed e) {
-            return next.mark(e.step(), Mark.FAILED, e.why(), 0, e.attempt());
+            return at(e.ordinal(), e.evicted()).mark(e.step(), Mark.FAILED, e.why(), 0, e.attempt());
         } else if (event instanceof SagaEvent.UndoRequested e) {
             return next.adjust(Planner.withoutMirrorSteps(plan()), before, adjusting)
                     .handing(Optional.of(e), Optional.empty(), Optional.empty(), ended);
@@ -212,6 +223,10 @@ public record SagaState(
     }
 
     private SagaState at(long newOrdinal) {
+        return at(newOrdinal, List.of());
+    }
+
+    private SagaState at(long newOrdinal, List<String> newlyEvicted) {
         return new SagaState(
                 newOrdinal,
                 opened,
@@ -227,7 +242,10 @@ public record SagaState(
                 permitted,
                 handOver,
                 adjusting,
-                ended);
+                ended,
+                Stream.concat(evicted.stream(), newlyEvicted.stream())
+                        .distinct()
+                        .toList());
     }
 
     private SagaState with(
@@ -250,7 +268,8 @@ public record SagaState(
                 permitted,
                 handOver,
                 adjusting,
-                newBack == back ? ended : Optional.empty());
+                newBack == back ? ended : Optional.empty(),
+                evicted);
     }
 
     /** What is not known to hold is made again; the checkpoint stays the first one. */
@@ -272,7 +291,8 @@ public record SagaState(
                 permitted,
                 handOver,
                 adjusting,
-                Optional.empty());
+                Optional.empty(),
+                evicted);
     }
 
     private SagaState mark(String step, Mark mark, String note, long took, int attempt) {
@@ -291,7 +311,8 @@ public record SagaState(
                 permitted,
                 handOver,
                 adjusting,
-                ended);
+                ended,
+                evicted);
     }
 
     private SagaState handing(
@@ -314,7 +335,8 @@ public record SagaState(
                 newPermitted,
                 newHandOver,
                 adjusting,
-                newEnded);
+                newEnded,
+                evicted);
     }
 
     /** The new plan's steps are all done; pre-images of steps that were there before stay the first ones. */
@@ -347,7 +369,8 @@ public record SagaState(
                 permitted,
                 handOver,
                 change,
-                ended);
+                ended,
+                evicted);
     }
 
     private static <V> Map<String, V> put(Map<String, V> map, String key, V value) {

@@ -5,6 +5,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Views;
@@ -26,7 +28,9 @@ public final class SagaViews {
                 opened.claim(),
                 phase(state),
                 opened.user(),
-                reason(state),
+                Stream.of(reason(state), evictions(state))
+                        .filter(part -> !part.isEmpty())
+                        .collect(Collectors.joining("; ")),
                 opened.at(),
                 state.ended().map(SagaEvent.Ended::at),
                 steps(state),
@@ -64,6 +68,10 @@ public final class SagaViews {
                 .map(move -> (first.isEmpty() ? "" : first + "; ") + "move to " + move.to() + " by " + move.user()
                         + (move.reason().isEmpty() ? "" : ": " + move.reason()))
                 .orElse(first);
+    }
+
+    private static String evictions(SagaState state) {
+        return state.evicted().isEmpty() ? "" : "ended to free the volumes: " + String.join(", ", state.evicted());
     }
 
     private static String phase(SagaState state) {
@@ -133,7 +141,8 @@ public final class SagaViews {
         } else if (state.undo().isPresent()) {
             return Answer.done(
                     state.undo().get().to() + " serves group " + group
-                            + (state.undo().get().move() ? "" : " again") + " after " + millis + " ms",
+                            + (state.undo().get().move() ? "" : " again") + " after " + millis + " ms"
+                            + (state.evicted().isEmpty() ? "" : "; " + evictions(state)),
                     view);
         }
         String undone = "the operation failed and was rolled back: " + state.why();

@@ -26,8 +26,11 @@ public final class ShutdownRules {
                         step.phase() != Phase.NETWORK && !step.resource().isProof())
                 .filter(step -> step.phase() != Phase.STORAGE || isFileSystem(step))
                 .sorted(Comparator.comparing(step -> step.phase() != Phase.OPEN))
-                .map(step ->
-                        new Stop(step, isFileSystem(step) ? state.before(step).with("served", "yes") : Facts.NOTHING))
+                .map(step -> new Stop(
+                        step,
+                        isFileSystem(step)
+                                ? state.before(step).with("served", "yes").withForcedUnmount()
+                                : Facts.NOTHING))
                 .toList();
     }
 
@@ -50,7 +53,7 @@ public final class ShutdownRules {
                 .toList();
     }
 
-    private static boolean isFileSystem(Step step) {
+    static boolean isFileSystem(Step step) {
         return step.resource() instanceof Resource.MountedVolume || step.resource() instanceof Resource.ImportedPool;
     }
 }

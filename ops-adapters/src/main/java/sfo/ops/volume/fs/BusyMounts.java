@@ -1,67 +1,145 @@
 package sfo.ops.volume.fs;
 
-import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
 import sfo.ops.exec.ProcFs;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 
-/** Finds the processes and mounts that would prevent a served volume from being unmounted. */
+/** Reports or removes what would prevent a served volume from being unmounted. */
 public final class BusyMounts {
+    private static final Logger LOG = LoggerFactory.getLogger(BusyMounts.class);
+    private static final Duration LIMIT = Duration.ofSeconds(10);
+    /** Between SIGTERM and SIGKILL. Clients are waiting meanwhile. */
+    private static final Duration GRACE = Duration.ofSeconds(1);
+
+    private static final Duration POLL = Duration.ofMillis(20);
+
     private BusyMounts() {}
 
     /** @param servers the processes that are stopped before the volume is unmounted */
     public static Optional<Reason> of(Volume volume, Path point, List<ProcessHandle> servers) throws HostException {
         ProcessHandle agent = ProcessHandle.current();
-        Set<Path> own = Stream.of(servers.stream(), agent.descendants(), Stream.of(agent))
-                .flatMap(processes -> processes)
-                .map(process -> Path.of("/proc/" + process.pid()))
+        Set<Long> own = Stream.concat(servers.stream(), Stream.of(agent))
+                .map(ProcessHandle::pid)
                 .collect(Collectors.toSet());
-        // Exporting a pool unmounts its datasets.
-        Set<String> users = Mounts.users(
-                point, mount -> !(volume.hasPool() && mount.type().endsWith("zfs")), process -> !own.contains(process));
-        return users.isEmpty()
+        List<String> holders = names(
+                point,
+                process -> ProcessHandle.of(pid(process))
+                        .map(it -> descendsFrom(it, own))
+                        .orElse(true));
+        return holders.isEmpty()
                 ? Optional.empty()
                 : Optional.of(ReasonCode.MOUNT_BUSY
-                        .blocks(
-                                point + " is in use by " + String.join(", ", users),
-                                "stop or unmount these before the undo or move")
+                        .blocks(point + " is in use by " + String.join(", ", holders), "stop or unmount these first")
                         .about("volume:" + volume.name()));
+    }
+
+    private static boolean descendsFrom(ProcessHandle process, Set<Long> ancestors) {
+        return ancestors.contains(process.pid())
+                || process.parent()
+                        .filter(parent -> descendsFrom(parent, ancestors))
+                        .isPresent();
+    }
+
+    static List<String> names(Path point, Predicate<Path> ignored) throws HostException {
+        return VolumeHolders.of(new Exec(), point, ignored, Call.within(LIMIT)).names();
     }
 
     /** Kills the processes that use the file system which is mounted there, and returns their names. */
     public static Set<String> kill(Path point) throws HostException {
         Set<String> killed = new TreeSet<>();
-        Optional<Mounts.Mount> mounted = Mounts.at(point);
-        if (mounted.isPresent()) {
-            List<Path> processes = new ArrayList<>();
-            Mounts.users(point, mount -> false, processes::add);
-            for (Path process : processes) {
-                long pid = Long.parseLong(String.valueOf(process.getFileName()));
-                if (pid != 1 && pid != ProcessHandle.current().pid() && sees(process, mounted.get())) {
-                    killed.add(ProcFs.name(process));
-                    ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly);
-                }
-            }
+        for (Path process : VolumeHolders.of(new Exec(), point, BusyMounts::isVital, Call.within(LIMIT))
+                .processes()) {
+            killed.add(ProcFs.name(process));
+            ProcessHandle.of(pid(process)).ifPresent(ProcessHandle::destroyForcibly);
         }
         return killed;
     }
 
-    /** A process in a container may have another file system at the same path. */
-    private static boolean sees(Path process, Mounts.Mount mount) {
-        try {
-            return ProcFs.mountInfo(process).contains(" - " + mount.type() + " " + mount.source() + " ");
-        } catch (IOException exited) {
-            return false;
+    /**
+     * Ends or detaches whatever holds the file system that is mounted there, and reports each name once as the call's
+     * progress. What resists is left for the unmount to report.
+     */
+    static void evict(Exec exec, Path point, Call call) throws HostException {
+        Call patience = call.atMost(LIMIT);
+        Call grace = call.atMost(GRACE);
+        Set<String> reported = new HashSet<>();
+        Set<Path> terminated = new HashSet<>();
+        while (!patience.left().isZero()) {
+            VolumeHolders holders = VolumeHolders.of(exec, point, BusyMounts::isVital, call);
+            for (Path process : holders.processes()) {
+                if (terminated.add(process)) {
+                    call.progress().accept(ProcFs.name(process));
+                    ProcessHandle.of(pid(process)).ifPresent(ProcessHandle::destroy);
+                } else if (grace.left().isZero()) {
+                    ProcessHandle.of(pid(process)).ifPresent(ProcessHandle::destroyForcibly);
+                }
+            }
+            // Mounts go last, because the users of a detached mount cannot be found.
+            if (holders.processes().isEmpty()) {
+                List<String> names = holders.names();
+                if (!detach(exec, holders, call)) {
+                    return;
+                }
+                names.stream().filter(reported::add).forEach(call.progress());
+            }
+            LockSupport.parkNanos(POLL.toNanos());
         }
+    }
+
+    /** Returns whether anything was detached. */
+    private static boolean detach(Exec exec, VolumeHolders holders, Call call) throws HostException {
+        boolean detached = false;
+        for (Path file : holders.swapFiles()) {
+            detached |= succeeds(exec, call, "swapoff", file.toString());
+        }
+        for (Path loop : holders.loops()) {
+            detached |= succeeds(exec, call, "losetup", "--detach", loop.toString());
+        }
+        for (MountTree.Entry mount : holders.mounts()) {
+            // It may have gone with an earlier one. Its path would then name another mount.
+            if (OpenFiles.read(mount.process().resolve("mountinfo"))
+                    .lines()
+                    .anyMatch(line -> line.startsWith(mount.id() + " "))) {
+                String namespace = "--namespace=" + mount.process().resolve("ns/mnt");
+                String point = mount.point().toString();
+                // Without the first command, detaching a recursive bind of /dev would also unmount the host's /dev/pts.
+                detached |= succeeds(exec, call, "mount", namespace, "-n", "-c", "--make-rslave", point)
+                        && succeeds(exec, call, "umount", namespace, "-n", "-c", "-i", "--lazy", point);
+            }
+        }
+        return detached;
+    }
+
+    private static boolean succeeds(Exec exec, Call call, String... command) throws HostException {
+        Exec.Output output = exec.run(call, command);
+        if (!output.ok()) {
+            LOG.warn("{} failed: {}", String.join(" ", command), output.err().strip());
+        }
+        return output.ok();
+    }
+
+    private static boolean isVital(Path process) {
+        return pid(process) == 1 || pid(process) == ProcessHandle.current().pid();
+    }
+
+    private static long pid(Path process) {
+        return Long.parseLong(String.valueOf(process.getFileName()));
     }
 }

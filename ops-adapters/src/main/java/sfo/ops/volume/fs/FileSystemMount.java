@@ -135,6 +135,9 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
         for (Optional<Mounts.Mount> mount = Mounts.at(point);
                 mount.isPresent() && (isDeadOf(mount.get(), disk) || isOf(mount.get(), disk));
                 mount = Mounts.at(point)) {
+            if (before.forcesUnmount()) {
+                BusyMounts.evict(exec, point, call);
+            }
             Mounts.unmount(exec, point, call);
         }
         Mounts.awaitFree(exec, disk, call); // also when an earlier revert unmounted it, and then failed

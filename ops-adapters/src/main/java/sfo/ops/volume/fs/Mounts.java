@@ -9,10 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -73,7 +70,7 @@ public final class Mounts {
     }
 
     /** As the kernel names it: a folder above may be a link. */
-    private static Path real(Path point) {
+    static Path real(Path point) {
         Path above = point.getParent();
         try {
             return above == null ? point : above.toRealPath().resolve(above.relativize(point));
@@ -201,47 +198,14 @@ public final class Mounts {
 
     /** Who keeps a file system busy, for people: processes by name and number, mounts below it. */
     static String holders(Path point) throws HostException {
-        SortedSet<String> found = users(point);
+        List<String> found = users(point);
         return found.isEmpty()
                 ? "; no process on this host is using it, but it may be in use in another mount namespace"
                 : "; in use by " + String.join(", ", found) + "; stop or unmount these, then try again";
     }
 
-    private static SortedSet<String> users(Path point) throws HostException {
-        return users(point, mount -> true, process -> true);
-    }
-
-    /** @param counted selects processes by their directory in /proc */
-    static SortedSet<String> users(Path point, Predicate<Mount> submounts, Predicate<Path> counted)
-            throws HostException {
-        SortedSet<String> found = new TreeSet<>();
-        Path real = real(point);
-        for (Mount mount : all()) {
-            if (mount.point().startsWith(real) && !mount.point().equals(real) && submounts.test(mount)) {
-                found.add("mount " + mount.point());
-            }
-        }
-        try (DirectoryStream<Path> processes = Files.newDirectoryStream(Path.of("/proc"), "[0-9]*")) {
-            for (Path process : processes) {
-                if (holds(process, real) && counted.test(process)) {
-                    found.add(ProcFs.name(process));
-                }
-            }
-        } catch (IOException e) {
-            found.add("(not all processes could be inspected: " + e.getMessage() + ")");
-        }
-        return found;
-    }
-
-    private static boolean holds(Path process, Path point) {
-        List<Path> links =
-                new ArrayList<>(List.of(process.resolve("cwd"), process.resolve("root"), process.resolve("exe")));
-        try (DirectoryStream<Path> fds = Files.newDirectoryStream(process.resolve("fd"))) {
-            fds.forEach(links::add);
-        } catch (IOException gone) {
-            return false;
-        }
-        return links.stream().anyMatch(link -> ProcFs.target(link).startsWith(point));
+    private static List<String> users(Path point) throws HostException {
+        return BusyMounts.names(point, process -> false);
     }
 
     private static Optional<String> file(String source) {
@@ -268,7 +232,7 @@ public final class Mounts {
     }
 
     /** Undoes the octal escapes of mountinfo. */
-    private static String plain(String text) {
+    static String plain(String text) {
         return text.replace("\\040", " ")
                 .replace("\\011", "\t")
                 .replace("\\012", "\n")

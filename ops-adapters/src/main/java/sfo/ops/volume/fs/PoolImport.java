@@ -240,6 +240,10 @@ public final class PoolImport implements Adapter<ImportedPool> {
         Path point = Path.of(resource.mountPoint());
         Optional<Zfs.Pool> ours = ours(zfs.pools(call), guid(resource, call), resource);
         if (ours.isPresent()) {
+            if (before.forcesUnmount()
+                    && Mounts.at(point).map(Mounts.Mount::source).equals(ours.map(Zfs.Pool::name))) {
+                BusyMounts.evict(new Exec(), point, call);
+            }
             zfs.export(ours.get().name(), point, call);
         }
         zfs.releaseDevice(name(resource), disk(resource), call);

@@ -42,9 +42,9 @@ public final class LocalMoves implements MoveOperations {
 
     @Override
     public CompletionStage<Answer> move(
-            String group, String to, boolean dryRun, Operator by, Consumer<Progress> progress) {
+            String group, String to, boolean dryRun, boolean force, Operator by, Consumer<Progress> progress) {
         return (dryRun ? CompletableFuture.<Void>completedFuture(null) : agent.makeRoom())
-                .thenCompose(room -> submit(new Planned(group, Planned.Kind.MOVE, to, dryRun), by, progress));
+                .thenCompose(room -> submit(new Planned(group, Planned.Kind.MOVE, to, dryRun, force), by, progress));
     }
 
     @Override
@@ -107,12 +107,13 @@ public final class LocalMoves implements MoveOperations {
 
     @Override
     public CompletionStage<Answer> maintenance(
-            String appliance, boolean on, boolean dryRun, Operator by, Consumer<Progress> progress) {
+            String appliance, boolean on, boolean dryRun, boolean force, Operator by, Consumer<Progress> progress) {
         return new MaintenanceRun(
                         agent,
                         access,
                         request -> submit(request, by, request.dryRun() ? GroupAccess::unseen : progress),
-                        appliance)
+                        appliance,
+                        force)
                 .run(on, dryRun);
     }
 

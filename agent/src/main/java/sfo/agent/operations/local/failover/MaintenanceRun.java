@@ -31,6 +31,7 @@ final class MaintenanceRun {
     private final GroupAccess access;
     private final Function<Planned, CompletionStage<Answer>> submit;
     private final String appliance;
+    private final boolean force;
 
     /** What happened, or would happen, to one group; {@code to} is its destination if it has to move. */
     private record Result(GroupDefinition group, Optional<String> to, Answer answer) {
@@ -43,11 +44,13 @@ final class MaintenanceRun {
             AgentContext agent,
             GroupAccess access,
             Function<Planned, CompletionStage<Answer>> submit,
-            String appliance) {
+            String appliance,
+            boolean force) {
         this.agent = agent;
         this.access = access;
         this.submit = submit;
         this.appliance = appliance;
+        this.force = force;
     }
 
     CompletionStage<Answer> run(boolean on, boolean dryRun) {
@@ -150,17 +153,21 @@ final class MaintenanceRun {
                     group, Optional.empty(), Answer.refused("every other member is in maintenance", barred)));
         }
         String to = candidates.get(0);
-        return submit.apply(new Planned(group.name(), Kind.MOVE, to, true)).thenCompose(answer -> {
-            if (answer.exit() == ExitCode.DONE) {
-                return completedFuture(new Result(group, Optional.of(to), Answer.done("would move to " + to)));
-            }
-            return candidates.size() == 1
-                    ? completedFuture(new Result(group, Optional.empty(), answer))
-                    : firstDestination(group, candidates.subList(1, candidates.size()))
-                            .thenApply(next -> next.failed()
-                                    ? new Result(group, next.to(), next.answer().besides(answer.reasons()))
-                                    : next);
-        });
+        return submit.apply(new Planned(group.name(), Kind.MOVE, to, true, force))
+                .thenCompose(answer -> {
+                    if (answer.exit() == ExitCode.DONE) {
+                        return completedFuture(new Result(group, Optional.of(to), Answer.done("would move to " + to)));
+                    }
+                    return candidates.size() == 1
+                            ? completedFuture(new Result(group, Optional.empty(), answer))
+                            : firstDestination(group, candidates.subList(1, candidates.size()))
+                                    .thenApply(next -> next.failed()
+                                            ? new Result(
+                                                    group,
+                                                    next.to(),
+                                                    next.answer().besides(answer.reasons()))
+                                            : next);
+                });
     }
 
     private CompletionStage<Result> carryOut(Result plan) {
@@ -172,7 +179,7 @@ final class MaintenanceRun {
             return plan.to().isEmpty()
                     ? stillAway(group)
                     : submit.apply(new Planned(
-                                    group.name(), Kind.MOVE, plan.to().get(), false))
+                                    group.name(), Kind.MOVE, plan.to().get(), false, force))
                             .thenApply(answer -> new Result(group, plan.to(), answer));
         });
     }

@@ -20,6 +20,7 @@ import sfo.agent.rules.member.replication.LocalReplicas;
 import sfo.agent.rules.member.serving.Sagas;
 import sfo.agent.rules.readiness.MaintenanceRules;
 import sfo.agent.rules.readiness.MoveRules;
+import sfo.agent.rules.readiness.ReleaseRules;
 import sfo.agent.rules.readiness.UndoRules;
 import sfo.agent.rules.saga.Planner;
 import sfo.agent.rules.saga.SagaInput;
@@ -125,7 +126,12 @@ public final class HandoverPreparation {
         List<String> cutOff = health.failedVolumes().stream()
                 .map(volume -> "volume:" + volume)
                 .toList();
-        List<Reason> reasons = UndoRules.refusing(inspected.findings(), Optional.empty(), false).stream()
+        List<Reason> reasons = UndoRules.refusing(
+                        ReleaseRules.weighed(
+                                inspected.findings(), move.request().force(), ReleaseRules.isFailing(health.faults())),
+                        Optional.empty(),
+                        false)
+                .stream()
                 .filter(reason -> !cutOff.contains(reason.resource()))
                 .toList();
         if (!context.isActive()) {
@@ -231,8 +237,11 @@ public final class HandoverPreparation {
         }
         Operator by = move().map(OperatorRequest.Planned::by)
                 .orElseGet(() -> undo().orElseThrow().by());
+        boolean force = ReleaseRules.isFailing(health.faults())
+                || move().map(move -> move.request().force())
+                        .orElseGet(() -> undo().orElseThrow().request().force());
         context.raise(new Signal.HandingOver());
-        operation.run(sagas.reopen(command, new SagaInput.Undo(to, by.user(), by.reason(), move().isPresent())));
+        operation.run(sagas.reopen(command, new SagaInput.Undo(to, by.user(), by.reason(), move().isPresent(), force)));
     }
 
     /** The member for which this appliance is releasing the group; empty if it is not. */

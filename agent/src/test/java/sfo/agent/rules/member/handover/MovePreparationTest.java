@@ -25,12 +25,14 @@ import sfo.protocol.control.Requests.Planned.Kind;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.events.SagaEvent;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.Fault;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Target;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
@@ -103,15 +105,18 @@ public class MovePreparationTest {
                         "w", GROUP, new MemberEffect.CheckHealth(GROUP, Optional.of("files-1"))));
         a.on(MOUNTS_FREE);
         assertThat(a.events()).containsExactly(new GroupEvent.OperationReopened(6, "files-1", "move", Sample.NOON));
-        assertThat(a.told("files-1")).containsExactly(new SagaInput.Undo("b", "root", "typed by hand", true));
+        assertThat(a.told("files-1")).containsExactly(new SagaInput.Undo("b", "root", "typed by hand", true, false));
     }
 
     @Test
     void refusesMoveOnBusyMountBeforeInterruptingClients() {
         Reason busy = new Reason("MOUNT-BUSY", Weight.BLOCKS, "in use by vi", "stop it");
         OneMember a = ready().wants(moveTo("b")).on(new Input.MountsInspected("w", List.of(busy)));
-        assertThat(a.answer())
-                .isEqualTo(Answer.refused("cannot move files to b. a is still serving the group.", List.of(busy)));
+        assertThat(a.answer().exit()).isEqualTo(ExitCode.REFUSED);
+        assertThat(a.answer().reasons()).singleElement().satisfies(reason -> {
+            assertThat(reason.code()).isEqualTo(busy.code());
+            assertThat(reason.mend()).contains("--force");
+        });
         assertThat(a.orders()).isEmpty();
     }
 
@@ -251,7 +256,7 @@ public class MovePreparationTest {
         assertThat(a.hears(request).effects()).as("a duplicate").isEmpty();
 
         a.on(new Input.MountsInspected(id, List.of()));
-        assertThat(a.told("files-1")).containsExactly(new SagaInput.Undo("b", "root", "typed by hand", true));
+        assertThat(a.told("files-1")).containsExactly(new SagaInput.Undo("b", "root", "typed by hand", true, false));
         assertThat(b.hears(sent(a, GroupMessage.ForwardProgress.class)).shown())
                 .extracting(Progress::title)
                 .containsExactly("b is up to date");
@@ -287,5 +292,21 @@ public class MovePreparationTest {
         Answer answer = OneMember.of("b", GROUP, A1).wants(moveTo("b")).answer();
         assertThat(answer.exit()).isEqualTo(ExitCode.REFUSED);
         assertThat(answer.reasons().get(0).mend()).contains("sfo failover files");
+    }
+
+    @Test
+    void forcedMoveEndsTheHoldersOfABusyMount() {
+        OneMember a = ready().wants(new OperatorRequest.Planned(
+                        new Requests.Planned("files", Kind.MOVE, "b", false, true), OneMember.ROOT))
+                .on(new Input.MountsInspected("w", List.of(ReasonCode.MOUNT_BUSY.blocks("in use by vi", "stop it"))));
+        assertThat(a.told("files-1")).containsExactly(new SagaInput.Undo("b", "root", "typed by hand", true, true));
+    }
+
+    @Test
+    void moveAfterAFaultNeedsNoFlag() {
+        OneMember a = ready().wants(moveTo("b"));
+        a.on(new Input.HealthChecked(a.state.servingSaga(), List.of(Fault.Kind.LINK.fails("fo0", "no carrier"))))
+                .on(new Input.MountsInspected("w", List.of(ReasonCode.MOUNT_BUSY.blocks("in use by vi", "stop it"))));
+        assertThat(a.told("files-1")).containsExactly(new SagaInput.Undo("b", "root", "typed by hand", true, true));
     }
 }

@@ -1,0 +1,134 @@
+package sfo.ops.volume.fs;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.ProcFs;
+
+/** The mounts of all mount namespaces that have a process. Source: proc_pid_mountinfo(5), mount_namespaces(7). */
+final class MountTree {
+    private static final Path SELF = Path.of("/proc/self");
+
+    /**
+     * @param id unique across namespaces
+     * @param device of the file system, as {@code major:minor}
+     * @param tags its propagation settings, such as {@code shared:1}
+     * @param process the directory in /proc of one process in its namespace
+     */
+    record Entry(
+            int id,
+            int parent,
+            String device,
+            Path root,
+            Path point,
+            List<String> tags,
+            String type,
+            String source,
+            String options,
+            Path process) {
+        boolean isLocal() {
+            return process.equals(SELF);
+        }
+
+        /** Whether this mounts the same directory as {@code other}, or a part of it. */
+        boolean isPartOf(Entry other) {
+            return device.equals(other.device) && root.startsWith(other.root);
+        }
+
+        String describe() {
+            return "mount " + point + (isLocal() ? "" : " in the mount namespace of " + ProcFs.name(process));
+        }
+    }
+
+    private final Map<Integer, Entry> entries = new LinkedHashMap<>();
+
+    MountTree(List<Path> processes) throws HostException {
+        try {
+            read(SELF);
+        } catch (IOException e) {
+            throw new HostException("cannot read /proc/self/mountinfo: " + e.getMessage(), e);
+        }
+        Set<Path> seen = new HashSet<>(Set.of(namespace(SELF)));
+        // A process in a chroot sees only a part of its namespace, so it is read last.
+        Map<Boolean, List<Path>> seesAll = processes.stream()
+                .collect(Collectors.partitioningBy(
+                        process -> ProcFs.target(process.resolve("root")).getNameCount() == 0));
+        for (boolean whole : List.of(true, false)) {
+            for (Path process : seesAll.getOrDefault(whole, List.of())) {
+                Path namespace = namespace(process);
+                try {
+                    if (seen.add(namespace)) {
+                        read(process);
+                    }
+                } catch (IOException exited) {
+                    seen.remove(namespace);
+                }
+            }
+        }
+    }
+
+    static Path namespace(Path process) {
+        return ProcFs.target(process.resolve("ns/mnt"));
+    }
+
+    private void read(Path process) throws IOException {
+        for (String line : ProcFs.mountInfo(process).split("\n", -1)) {
+            String[] halves = line.split(" - ", 2);
+            if (halves.length == 2) {
+                String[] left = halves[0].split(" ", -1);
+                String[] right = halves[1].split(" ", -1);
+                int id = Integer.parseInt(left[0]);
+                entries.putIfAbsent(
+                        id,
+                        new Entry(
+                                id,
+                                Integer.parseInt(left[1]),
+                                left[2],
+                                Path.of(Mounts.plain(left[3])),
+                                Path.of(Mounts.plain(left[4])),
+                                List.of(left).subList(6, left.length),
+                                right[0],
+                                Mounts.plain(right[1]),
+                                Mounts.plain(right[2]),
+                                process));
+            }
+        }
+    }
+
+    /** The agent's own namespace first; each in the order of mounting. */
+    Stream<Entry> all() {
+        return entries.values().stream();
+    }
+
+    /** Whether the kernel unmounts {@code mount} together with {@code original}. */
+    boolean goesWith(Entry mount, Entry original) {
+        Entry parent = entries.get(mount.parent);
+        Entry origin = entries.get(original.parent);
+        return mount.equals(original)
+                || (parent != null
+                        && origin != null
+                        && mount.device.equals(original.device)
+                        && follows(parent, origin)
+                        && covered(mount, parent).equals(covered(original, origin)));
+    }
+
+    /** A chain of masters can pass through a namespace that has no process, so any slave counts. */
+    private static boolean follows(Entry mount, Entry origin) {
+        return mount.device.equals(origin.device)
+                && origin.tags.stream()
+                        .filter(tag -> tag.startsWith("shared:"))
+                        .anyMatch(group ->
+                                mount.tags.stream().anyMatch(tag -> tag.equals(group) || tag.startsWith("master:")));
+    }
+
+    private static Path covered(Entry mount, Entry parent) {
+        return parent.root.resolve(parent.point.relativize(mount.point));
+    }
+}

@@ -1,0 +1,100 @@
+package sfo.ops.volume.fs;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import sfo.ops.exec.ProcFs;
+
+/**
+ * Tells whether a process uses one of some mounts. It compares mount IDs, because the same path can name another file
+ * system in another process. It never calls stat, which fails or hangs on a broken file system.
+ */
+final class OpenFiles {
+    private static final int O_PATH_CLOEXEC = 0x280000;
+    private static final Pattern MOUNT_ID = Pattern.compile("mnt_id:\\s*(\\d+)");
+    private static final Pattern MAPPING =
+            Pattern.compile("(?m)^0*(\\p{XDigit}+)-0*(\\p{XDigit}+) \\S+ \\S+ (\\p{XDigit}+):(\\p{XDigit}+) ");
+
+    private static final class C {
+        static {
+            com.sun.jna.Native.register(C.class, "c");
+        }
+
+        private C() {}
+
+        static native int open(String path, int flags);
+
+        static native int close(int fd);
+    }
+
+    private final Set<Integer> ids;
+    private final Set<String> devices;
+    private final Set<Path> targets;
+
+    /** @param targets further files that count, as the links in /proc/PID/fd name them */
+    OpenFiles(List<MountTree.Entry> mounts, Set<Path> targets) {
+        this.ids = mounts.stream().map(MountTree.Entry::id).collect(Collectors.toSet());
+        this.devices = mounts.stream().map(MountTree.Entry::device).collect(Collectors.toSet());
+        this.targets = targets;
+    }
+
+    boolean areUsedBy(Path process) {
+        return Stream.of("cwd", "root", "exe").map(process::resolve).anyMatch(this::leadsToMount)
+                || hasDescriptor(process)
+                || hasMapping(process);
+    }
+
+    private boolean hasDescriptor(Path process) {
+        try (Stream<Path> descriptors = Files.list(process.resolve("fd"))) {
+            return descriptors.anyMatch(link -> {
+                Path target = ProcFs.target(link);
+                return targets.contains(target)
+                        || (target.isAbsolute() && namesMount(process.resolve("fdinfo/" + link.getFileName())));
+            });
+        } catch (IOException | UncheckedIOException exited) {
+            return false;
+        }
+    }
+
+    private boolean hasMapping(Path process) {
+        return MAPPING.matcher(read(process.resolve("maps")))
+                .results()
+                .filter(map ->
+                        devices.contains(Integer.parseInt(map.group(3), 16) + ":" + Integer.parseInt(map.group(4), 16)))
+                .anyMatch(map -> leadsToMount(process.resolve("map_files/" + map.group(1) + "-" + map.group(2))));
+    }
+
+    private boolean leadsToMount(Path link) {
+        int fd = C.open(link.toString(), O_PATH_CLOEXEC);
+        if (fd < 0) {
+            return false; // The process has exited, or is a kernel thread.
+        }
+        try {
+            return namesMount(Path.of("/proc/self/fdinfo/" + fd));
+        } finally {
+            C.close(fd);
+        }
+    }
+
+    private boolean namesMount(Path fdinfo) {
+        Matcher id = MOUNT_ID.matcher(read(fdinfo));
+        return id.find() && ids.contains(Integer.parseInt(id.group(1)));
+    }
+
+    /** A file of /proc or /sys; empty if its subject is gone. */
+    static String read(Path file) {
+        try {
+            return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+        } catch (IOException gone) {
+            return "";
+        }
+    }
+}
