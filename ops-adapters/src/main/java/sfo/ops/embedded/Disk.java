@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import sfo.protocol.json.Json;
 
-/** Files that are there whole or not at all. */
+/** Durable file operations for the embedded host. */
 final class Disk {
     private Disk() {}
 
@@ -36,7 +36,7 @@ final class Disk {
         replace(file, Json.bytes(value));
     }
 
-    /** On disk, file and name, when it returns. */
+    /** Replaces the file atomically and durably. */
     static void replace(Path file, byte[] bytes) throws IOException {
         Path folder = parent(file);
         Files.createDirectories(folder);
@@ -50,7 +50,7 @@ final class Disk {
         syncFolder(folder);
     }
 
-    /** Into the file at an offset; on disk when it returns. */
+    /** Writes at an offset, and flushes. */
     static void writeAt(Path file, long offset, byte[] bytes) throws IOException {
         boolean fresh = !Files.exists(file);
         Files.createDirectories(parent(file));
@@ -63,7 +63,7 @@ final class Disk {
         }
     }
 
-    /** Makes {@code to} an equal copy of the tree {@code from}; on disk when it returns. */
+    /** Replaces {@code to} with a durable copy of the tree {@code from}. */
     static void copyTree(Path from, Path to) throws IOException {
         deleteTree(to);
         Files.createDirectories(to);
@@ -144,7 +144,7 @@ final class Disk {
         try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
             channel.force(true);
         } catch (IOException e) {
-            // Windows can't open a folder; there the rename alone has to do
+            // Windows cannot open a directory, so it relies on the rename alone.
             if (java.io.File.separatorChar == '/') {
                 throw e;
             }

@@ -14,19 +14,22 @@ import sfo.ops.embedded.Volumes.VolumeId;
 import sfo.protocol.model.Lun;
 import sfo.protocol.model.Share.Protocol;
 
-/** A client of shares and disks in a {@link World}: finds who answers for an address, at each read and write, as clients of a moved address do. */
+/**
+ * A client of the shares and LUNs in a {@link World}. It resolves the address on every read and write, so it follows a
+ * failover.
+ */
 public final class EmbeddedClient {
-    /** Where what a client opened lies on whoever holds its address now; {@code path} is below the volume's root. */
+    /** The location of an open file or LUN on the active appliance. {@code path} is relative to the volume's root. */
     private record Place(VolumeId volume, String path, boolean readOnly) {}
 
-    /** What a client opened, by its name on the wire. */
+    /** Resolves an open file or LUN on an appliance. */
     @FunctionalInterface
     private interface Opened {
         /** @throws IOException if {@code holder} does not serve it */
         Place at(World.Wire holder) throws IOException;
     }
 
-    /** A file of a share, or a disk, at an address. It outlives a failover. */
+    /** An open file or LUN. It stays valid across a failover. */
     public final class Handle {
         private final String address;
         private final String title;
@@ -38,7 +41,11 @@ public final class EmbeddedClient {
             this.opened = opened;
         }
 
-        /** On disk, on both sides while the mirror is replicating, when it returns. @throws IOException if nobody took it */
+        /**
+         * Writes durably, to both replicas if the mirror is replicating.
+         *
+         * @throws IOException if no appliance accepts the write
+         */
         public void write(long offset, byte[] bytes) throws IOException {
             world.locked(() -> {
                 World.Wire holder = holder(address);
@@ -51,7 +58,7 @@ public final class EmbeddedClient {
             });
         }
 
-        /** @throws IOException if there is less, or nobody answers */
+        /** @throws IOException if the file is too short, or no appliance answers */
         public byte[] read(long offset, int length) throws IOException {
             World.Wire holder = holder(address);
             ByteBuffer buffer = ByteBuffer.allocate(length);
@@ -68,7 +75,7 @@ public final class EmbeddedClient {
             return buffer.array();
         }
 
-        /** The whole file. @throws IOException if it is not there, or nobody answers */
+        /** @throws IOException if the file is missing, or no appliance answers */
         public byte[] readAll() throws IOException {
             return Files.readAllBytes(file(holder(address)));
         }
@@ -85,7 +92,7 @@ public final class EmbeddedClient {
         this.world = world;
     }
 
-    /** Nothing is asked yet: the first read or write does. */
+    /** Opens a file lazily: errors appear at the first read or write. */
     public Handle open(String address, Protocol protocol, String share, String file) {
         String title = "file \"" + file + "\" in share " + share;
         return new Handle(address, title, holder -> {
@@ -98,7 +105,7 @@ public final class EmbeddedClient {
         });
     }
 
-    /** A disk of an iSCSI target, likewise. */
+    /** Opens an iSCSI LUN lazily. */
     public Handle disk(String address, String iqn, Lun lun) {
         return new Handle(address, "LUN " + lun.number() + " of " + iqn, holder -> {
             VolumeId volume = TargetAdapters.volume(world, holder.appliance(), holder.group(), iqn, lun)
@@ -109,10 +116,10 @@ public final class EmbeddedClient {
     }
 
     /**
-     * Who answers for an address.
+     * The appliance that answers on an address.
      *
-     * @throws ConnectException if nobody does
-     * @throws IOException if more than one does, which must never be
+     * @throws ConnectException if none does
+     * @throws IOException if several do, which violates invariant I1
      */
     public World.Wire holder(String address) throws IOException {
         List<World.Wire> holders = world.holders(address);

@@ -36,8 +36,8 @@ import sfo.protocol.model.Share;
 import sfo.protocol.plan.Resource;
 
 /**
- * A host that is a folder of a {@link World}. To open it is to switch it on, if it has no power; else what it served goes
- * on, as after a restart of an agent. When its power is cut, or it was switched on again since, every call fails.
+ * A host that is simulated in a directory of a {@link World}. Opening it powers it on; if it is already on, its
+ * resources stay up, as after an agent restart. After a power cut, every call on this instance fails.
  */
 public final class EmbeddedHost implements Host, AutoCloseable {
     static final String FRONT_NIC = "eth0";
@@ -71,7 +71,10 @@ public final class EmbeddedHost implements Host, AutoCloseable {
         this.fences = new FenceAgents(new Exec(), peers);
     }
 
-    /** @throws HostException if the world's folder can't be made or read; IllegalArgumentException if none is set */
+    /**
+     * @throws HostException if the world's directory cannot be created or read
+     * @throws IllegalArgumentException if the settings name no such directory
+     */
     public static EmbeddedHost open(Settings settings) throws HostException {
         Path root = settings.adapters()
                 .embedded()
@@ -110,7 +113,7 @@ public final class EmbeddedHost implements Host, AutoCloseable {
         }
     }
 
-    /** Differs after each power cut, and only then; stands for kernel boot id and start of pid 1. */
+    /** Changes with each power cycle. Simulates the kernel's boot id and the start time of pid 1. */
     @Override
     public Optional<String> bootIdentity() {
         return Optional.of("embedded-" + appliance + "-" + boot);
@@ -144,7 +147,7 @@ public final class EmbeddedHost implements Host, AutoCloseable {
         }
     }
 
-    /** Work that returns something; on an appliance with power. */
+    /** Runs {@code work}, or fails if the appliance has lost power. */
     <T> T act(World.Work<T> work) throws HostException {
         if (!hasPower()) {
             throw new HostException("appliance " + appliance + " is powered off or has been power-cycled; see "
@@ -205,7 +208,7 @@ public final class EmbeddedHost implements Host, AutoCloseable {
         return probe;
     }
 
-    /** The real ones: an agent may well switch a file. */
+    /** Uses the real fence agents, because one such as fence_dummy can switch a file. */
     @Override
     public FenceDevices fences() {
         return fences;
@@ -213,10 +216,10 @@ public final class EmbeddedHost implements Host, AutoCloseable {
 
     @Override
     public void createShareDirectories(GroupDefinition group, List<Share> shares) {
-        // Its servers create them.
+        // The embedded servers create the directories.
     }
 
-    /** A name, not a folder: what is mounted there lies in the world. */
+    /** Only a name. The mounted files are in the world's directory. */
     @Override
     public Path mountPoint(String group, String volume) {
         return Path.of("/sfo", group, volume);
@@ -257,7 +260,7 @@ public final class EmbeddedHost implements Host, AutoCloseable {
         return mac(appliance, device);
     }
 
-    /** Locally administered, and the same each time. */
+    /** A deterministic, locally administered address. */
     String mac(String of, String device) {
         int hash = (of + "/" + device).hashCode();
         return String.format(
@@ -275,7 +278,7 @@ public final class EmbeddedHost implements Host, AutoCloseable {
         return all;
     }
 
-    /** None: a client here asks anew, by name, at each read and write. */
+    /** Always empty, because embedded clients keep no connections. */
     @Override
     public List<String> connections(String group) {
         return List.of();
@@ -287,7 +290,7 @@ public final class EmbeddedHost implements Host, AutoCloseable {
         change(() -> Leases.renew(world, appliance, group.name(), nanos));
     }
 
-    /** Until when frames of a group may pass; past if that was never said. */
+    /** The end of the group's lease; already expired if it was never renewed. */
     long passesUntil(String group) {
         return until.getOrDefault(group, System.nanoTime());
     }
@@ -309,13 +312,13 @@ public final class EmbeddedHost implements Host, AutoCloseable {
         });
     }
 
-    /** Files here belong to whoever runs the agent, by whatever name. */
+    /** Maps every name to one ID, because all files belong to the agent's user. */
     @Override
     public Map<String, Long> accounts(Set<String> names, Call call) {
         return names.stream().collect(Collectors.toMap(name -> name, name -> 0L));
     }
 
-    /** Servers here are files: they do not end by themselves. */
+    /** Embedded servers are files, so they never exit. */
     @Override
     public void whenServerEnds(Consumer<String> listener) {}
 
@@ -325,7 +328,7 @@ public final class EmbeddedHost implements Host, AutoCloseable {
         return 0;
     }
 
-    /** Its agent ends: nothing is written after this; what is served stays. */
+    /** Stops all background writes. The served resources stay up. */
     @Override
     public void close() {
         mirror.close();

@@ -13,7 +13,7 @@ import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
 import sfo.protocol.model.MirrorState.Sync;
 
-/** Files of LUNs below a world; sparse, since nothing here runs out of room by itself. */
+/** The LUN files of an embedded host. They are sparse, because a full volume is not simulated. */
 final class EmbeddedLuns implements LunFiles {
     private final EmbeddedHost host;
 
@@ -51,7 +51,7 @@ final class EmbeddedLuns implements LunFiles {
         });
     }
 
-    /** Nobody logs in here. */
+    /** Only validates the file, because embedded targets have no logins. */
     @Override
     public void keepSecret(String group, IscsiTarget target, Optional<Path> secret) throws HostException {
         if (secret.isPresent()) {

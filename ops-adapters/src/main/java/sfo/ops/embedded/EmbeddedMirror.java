@@ -27,7 +27,7 @@ import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource;
 
-/** The mirror between two folders. A target's host is the appliance's name. Asynchronous volumes are mirrored at once, too. */
+/** Mirrors one directory to another, always synchronously. A target's host is the appliance's name. */
 final class EmbeddedMirror implements Mirror {
     private final EmbeddedHost host;
     private final Volumes volumes;
@@ -41,7 +41,7 @@ final class EmbeddedMirror implements Mirror {
         this.secondary = new Secondary(host, volumes);
     }
 
-    /** One piece: names and contents of all files. */
+    /** Treats the volume as one chunk, whose checksum covers all file names and contents. */
     @Override
     public List<Long> sums(String group, Volume volume, long first, int count, Call call) throws HostException {
         if (first > 0) {
@@ -217,7 +217,7 @@ final class EmbeddedMirror implements Mirror {
         });
     }
 
-    /** False if there is nothing to do: it is connected. */
+    /** Validates the target. Returns false if the mirror is already connected. */
     private boolean reaches(VolumeId id, Claim claim, Target target) throws IOException {
         Entry entry = volumes.settle(id);
         Running running = volumes.running(id);
@@ -254,7 +254,7 @@ final class EmbeddedMirror implements Mirror {
             throw new IOException(target.host() + " has not recorded that " + id + " is about to be overwritten");
         }
         Entry entry = volumes.need(id);
-        // recorded first: cut off anywhere below, it is a mirror without a connection, and settles as SOLO
+        // Record first: after an interruption below, the mirror has no connection and becomes SOLO.
         volumes.record(
                 id, equal ? entry.with(Sync.REPLICATING) : entry.withoutBefore().with(Sync.SYNCING));
         long boot = world.power(host.appliance()).boot();
@@ -272,7 +272,7 @@ final class EmbeddedMirror implements Mirror {
         });
     }
 
-    /** The primary's last write is there; says so to the secondary. The volume goes on SOLO. */
+    /** Ends the mirror cleanly: tells the secondary that it has every write, and makes the primary SOLO. */
     static void endInOrder(VolumeId id, EmbeddedHost host, Volumes volumes) throws IOException {
         Entry entry = volumes.settle(id);
         Running running = volumes.running(id);
@@ -289,7 +289,7 @@ final class EmbeddedMirror implements Mirror {
         volumes.runs(id, running.disconnected());
     }
 
-    /** What a volume was before it was promoted, kept over a second promotion that found it primary already. */
+    /** The volume's state before its promotion. Repeating the promotion preserves it. */
     static Optional<Before> before(Entry entry) {
         return entry.side() == Role.PRIMARY
                 ? entry.before()

@@ -11,8 +11,9 @@ import sfo.ops.api.LifeProbe;
 import sfo.protocol.control.Views;
 
 /**
- * Probes the world: failover addresses answer where they are open, NICs' addresses while their appliance has power, and
- * witnesses always; each only over whole cables. Loopback addresses prove nothing: all appliances here share them.
+ * Simulates liveness probes. If the link is intact, a failover address answers while it is open, a NIC's address while
+ * its appliance has power, and a ping target always. Loopback addresses prove nothing, because all appliances share
+ * them.
  */
 final class EmbeddedProbe implements LifeProbe {
     private final EmbeddedHost host;

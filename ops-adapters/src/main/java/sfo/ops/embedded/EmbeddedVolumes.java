@@ -34,7 +34,7 @@ final class EmbeddedVolumes implements Place {
         });
     }
 
-    /** The replica too, while it gets every write. */
+    /** The volume's root, and that of its replica while the mirror is replicating. */
     @Override
     public List<Path> sides(String group, String volume) throws HostException {
         Path root = root(group, volume);
@@ -70,7 +70,7 @@ final class EmbeddedVolumes implements Place {
         return Optional.of(new Copies(group, volume));
     }
 
-    /** A snapshot is a copy: cheap to ask for, not to make. */
+    /** Simulates snapshots with full copies. */
     private final class Copies implements SnapshotVolume {
         private final String group;
         private final String volume;
@@ -95,7 +95,7 @@ final class EmbeddedVolumes implements Place {
                         throw new IOException(made + " already exists");
                     }
                     Files.createDirectories(made);
-                    // what begins with a dot is the product's own
+                    // Disk.names omits the agent's own entries, which start with a dot.
                     for (String each : Disk.names(side)) {
                         Disk.copyTree(side.resolve(each), made.resolve(each));
                     }
@@ -112,7 +112,7 @@ final class EmbeddedVolumes implements Place {
             });
         }
 
-        /** A copy of a copy would say no more. */
+        /** Empty, because copying from a simulated snapshot has no advantage. */
         @Override
         public Optional<Path> folder(String name) {
             return Optional.empty();
@@ -158,7 +158,7 @@ final class EmbeddedVolumes implements Place {
 
         @Override
         public void endScrub(Call call) {
-            // it is over in a moment
+            // A simulated scrub ends at once.
         }
     }
 

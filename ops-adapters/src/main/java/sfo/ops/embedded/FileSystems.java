@@ -18,9 +18,9 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
-/** Mounts: where a volume's file system is in this appliance's view. Facts: {@code mounted} at, and the {@code claim} on it. */
+/** Simulates mounts. The facts include {@code mounted}, the mount point, and the volume's {@code claim}. */
 final class FileSystems implements Adapter<Resource.MountedVolume> {
-    /** There on a volume that has a file system; says which. Its folder is the product's own, hidden from clients' listings. */
+    /** The file that marks a formatted volume and names its file system. Clients do not see its directory. */
     static final String MARK = ".sfo/filesystem";
 
     private static final String CLAIM = ".sfo/claim";
@@ -115,7 +115,7 @@ final class FileSystems implements Adapter<Resource.MountedVolume> {
 
             Disk.write(file(id), new Mount(resource.mountPoint(), id.group(), id.volume()));
             if (!found.equals(resource.claim())) {
-                // padded: a shorter claim leaves no rest of a longer one behind
+                // The padding overwrites the end of a longer claim.
                 String text = String.format("%-256s", Json.text(resource.claim()));
                 volumes.write(id, CLAIM, 0, text.getBytes(StandardCharsets.UTF_8), false);
             }

@@ -7,7 +7,7 @@ import sfo.ops.api.Adapter;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.IsolationLease;
 
-/** An isolation lease is a file with a deadline, by the machine's monotonic clock, that whoever looks at the wire honours. */
+/** Simulates an isolation lease as a file with a deadline on the monotonic clock. Every address lookup checks it. */
 final class Leases {
     /** @param until by {@link System#nanoTime()}, which all processes of a machine share */
     record Deadline(long until) {}
@@ -24,7 +24,7 @@ final class Leases {
         }
     }
 
-    /** Whether frames pass: each lease that is there still runs. */
+    /** Whether traffic passes, which requires that none of the group's leases has expired. */
     static boolean pass(World world, String appliance, String group) throws IOException {
         Path folder = folder(world, appliance, group);
         for (String slot : Disk.names(folder)) {

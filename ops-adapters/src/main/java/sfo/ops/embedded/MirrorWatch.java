@@ -22,7 +22,7 @@ import sfo.ops.faults.Faults;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 
-/** Looks at the mirrors of an appliance every few milliseconds: records broken links, carries out resyncs, tells who asked. */
+/** Polls an appliance's mirrors to record broken links, run resyncs and notify listeners. */
 final class MirrorWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MirrorWatch.class);
     private static final long EVERY_MILLIS = 40;
@@ -46,7 +46,7 @@ final class MirrorWatch implements AutoCloseable {
         resume();
     }
 
-    /** From now on, also without a listener: a resync has begun, perhaps by an agent that is no more. */
+    /** Starts polling even without a listener, to complete a resync that this or a previous agent began. */
     synchronized void resume() {
         if (timer.isPresent() || closed) {
             return;

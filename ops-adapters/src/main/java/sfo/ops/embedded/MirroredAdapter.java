@@ -13,7 +13,9 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
-/** The forward mirror of a hand-over. Facts: {@code export} that it replicates to; nothing if it does not replicate. */
+/**
+ * Starts the mirror during a handover. Its fact is the target's {@code export}, and is absent if it is not replicating.
+ */
 final class MirroredAdapter implements Adapter<Resource.MirroredVolume> {
     private final EmbeddedHost host;
     private final Volumes volumes;

@@ -16,13 +16,16 @@ import sfo.protocol.model.Nic;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
-/** A group host is a folder; an interface is a file in it; one that is open also answers on the wire. */
+/**
+ * Simulates a group's namespace as a directory, and each interface as a file in it. An open interface also answers on
+ * its addresses.
+ */
 final class NetworkAdapters {
     private enum State {
         CLOSED,
-        /** its wire is proved */
+        /** The link is up and verified. */
         RAISED,
-        /** it answers */
+        /** Clients are served. */
         OPEN
     }
 
@@ -115,7 +118,7 @@ final class NetworkAdapters {
                 .orElse(Facts.NOTHING);
     }
 
-    /** Whether it is there, and got at least that far. */
+    /** Whether the interface matches the definition and has reached at least that state. */
     private boolean matches(FailoverInterface definition, Facts facts, State least) {
         try {
             return !facts.isNothing()
@@ -181,7 +184,7 @@ final class NetworkAdapters {
 
             @Override
             public boolean holds(Resource.ClosedInterface r, Facts facts) {
-                // open, it is more than that: a saga that goes on after a restart finds this step done either way
+                // An open interface also counts, so that a recovering saga sees this step as done.
                 return matches(r.definition(), facts, State.CLOSED);
             }
 
@@ -235,12 +238,12 @@ final class NetworkAdapters {
 
             @Override
             void putBack(Resource.FreeAddress r, Facts before) {
-                // it only looks
+                // A check has nothing to revert.
             }
         };
     }
 
-    /** What raising and opening have in common: both put the interface back as it was, or close it. */
+    /** The base for raising and opening an interface. Reverting restores its previous state, or closes it. */
     private abstract class Opening<R extends Resource> extends Simple<R> {
         private final State to;
 

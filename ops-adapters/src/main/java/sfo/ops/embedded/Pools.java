@@ -9,7 +9,7 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.ImportedPool;
 import sfo.protocol.plan.Resource.MountedVolume;
 
-/** ZFS pools: here a file system like any other. */
+/** Simulates a ZFS pool as an ordinary file system. */
 final class Pools implements Adapter<ImportedPool> {
     private final FileSystems fileSystems;
 

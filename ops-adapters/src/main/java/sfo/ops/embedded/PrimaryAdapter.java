@@ -19,7 +19,10 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
-/** Promotes and releases. Facts: {@code role}, and of a primary its {@code claim}; the claim of a replica only ever grows. */
+/**
+ * Promotes and demotes volumes. The facts are {@code role} and a primary's {@code claim}. A replica's claim is omitted,
+ * because a revert never lowers it.
+ */
 final class PrimaryAdapter implements Adapter<Resource.PrimaryVolume> {
     private final EmbeddedHost host;
     private final Volumes volumes;
@@ -100,17 +103,17 @@ final class PrimaryAdapter implements Adapter<Resource.PrimaryVolume> {
     public void revert(Resource.PrimaryVolume resource, Facts before, Call call) throws HostException {
         VolumeId id = new VolumeId(resource.group(), resource.volume().name());
         if (before.get("role").equals("primary") && !before.get("served").equals("yes")) {
-            return; // it was already primary when the step began, and its claim never goes back
+            return; // It was primary before the step, and a claim is never lowered.
         }
         host.change(() -> {
-            // after a boot nothing runs of what the record says
+            // After a boot, the record can name a role that is not running.
             boolean runs = volumes.running(id).role() == Role.PRIMARY;
             Entry found = runs ? volumes.settle(id) : volumes.need(id);
             boolean secondary = before.get("role").equals("secondary");
             Running after =
                     secondary ? new Running(Role.SECONDARY, Claim.NONE, "", "", 0, Optional.empty()) : Running.NOTHING;
             if (runs && found.side() != Role.PRIMARY) {
-                volumes.runs(id, after); // an earlier revert was cut off between its two records
+                volumes.runs(id, after); // An earlier revert was interrupted between its two writes.
                 return;
             }
             boolean released = volumes.running(id).role() == Role.SECONDARY || found.sync() == Sync.CLEAN;
@@ -133,9 +136,9 @@ final class PrimaryAdapter implements Adapter<Resource.PrimaryVolume> {
             return entry.with(Sync.CLEAN);
         }
         if (served || entry.written() || entry.before().isEmpty()) {
-            return entry; // SOLO since it was: the other side lacks what was written here
+            return entry; // Stays SOLO, because the peer lacks the local writes.
         }
-        // promoted, and no client wrote: as fit for another failover as it was
+        // No client wrote after the promotion, so the replica returns to its previous state.
         Before was = entry.before().get();
         return new Entry(
                 was.side(),

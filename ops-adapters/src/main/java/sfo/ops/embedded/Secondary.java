@@ -11,7 +11,7 @@ import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Target;
 
-/** The side of a mirror that its primary writes to: offered, copied over, and closed. Each in one change of the host. */
+/** Opens, resyncs and closes the secondary side of a mirror. Each operation is one change under the world's lock. */
 final class Secondary {
     private final EmbeddedHost host;
     private final Volumes volumes;
@@ -39,7 +39,10 @@ final class Secondary {
         volumes.runs(id, new Running(Role.SECONDARY, claim, target.export(), "", 0, Optional.empty()));
     }
 
-    /** Nothing is written over it before a primary connects: it stays as fit as it was, and what it alone has stays its own. */
+    /**
+     * Exporting the replica overwrites nothing, so it keeps its data and any unreplicated writes until a primary
+     * connects.
+     */
     private static Entry offered(Entry entry, Claim claim, boolean equal) {
         if (!equal && entry.sync() == Sync.SOLO) {
             return new Entry(
@@ -76,7 +79,7 @@ final class Secondary {
         overwritten(id);
     }
 
-    /** What it alone has is kept aside. */
+    /** Begins a resync, after saving any unreplicated writes as a split-brain copy. */
     private void overwritten(VolumeId id) throws IOException {
         Entry entry = volumes.need(id);
         String kept = entry.kept();

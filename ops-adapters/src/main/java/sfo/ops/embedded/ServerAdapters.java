@@ -21,7 +21,9 @@ import sfo.protocol.model.Share.Protocol;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
-/** A group's server is a file in its group host that lists what it serves. Facts: that list. */
+/**
+ * Simulates a server as a file in the group's namespace directory. The file's list of shares is the adapter's facts.
+ */
 final class ServerAdapters {
     /** @param mounts by volume name, where it is mounted */
     record Server(List<Share> shares, Map<String, String> mounts, String state) {
@@ -199,7 +201,7 @@ final class ServerAdapters {
 
             @Override
             void putBack(Resource.AnsweringShares r, Facts before) {
-                // it only asks
+                // A check has nothing to revert.
             }
         };
     }

@@ -9,7 +9,10 @@ import sfo.ops.api.Lack;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
-/** An adapter whose acts are short work on files, under the world's lock, on an appliance that has power. */
+/**
+ * The base for adapters that only make brief changes to files, under the world's lock and while the appliance has
+ * power.
+ */
 abstract class Simple<R extends Resource> implements Adapter<R> {
     private final Class<R> kind;
     private final EmbeddedHost host;

@@ -19,7 +19,10 @@ import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
-/** A group's iSCSI server is a file in its group host that lists its targets. Facts: that list. */
+/**
+ * Simulates an iSCSI server as a file in the group's namespace directory. The file's list of targets is the adapter's
+ * facts.
+ */
 final class TargetAdapters {
     /** @param mounts by volume name, where it is mounted */
     record Server(List<IscsiTarget> targets, Map<String, String> mounts) {
@@ -150,7 +153,7 @@ final class TargetAdapters {
 
             @Override
             void putBack(Resource.AnsweringTargets r, Facts before) {
-                // it only asks
+                // A check has nothing to revert.
             }
         };
     }

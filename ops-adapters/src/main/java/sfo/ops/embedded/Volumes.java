@@ -13,8 +13,8 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume.LinkLoss;
 
 /**
- * The volumes of one appliance: what is recorded of each on disk, what runs of each since the boot, and the way of a
- * write. Everything here is called under the world's lock, but for what only reads.
+ * The volumes of one appliance: their durable records, their runtime state and the write path. Changes require the
+ * world's lock.
  */
 final class Volumes {
     /** @param volume its name within the group */
@@ -29,12 +29,12 @@ final class Volumes {
     record Before(Role side, Sync sync, Optional<Instant> since) {}
 
     /**
-     * Outlives a power cut.
+     * A volume's durable record.
      *
-     * @param side PRIMARY or SECONDARY, which it was last; IDLE if never either
-     * @param claim the highest that it was ever opened under
-     * @param written whether a client wrote to it since it became primary
-     * @param kept where its former content is kept; empty if none is
+     * @param side the last role, PRIMARY or SECONDARY; IDLE if it never had one
+     * @param claim the highest claim under which the volume was opened
+     * @param written whether a client has written since the promotion
+     * @param kept the name of its split-brain copy; empty if there is none
      */
     record Entry(
             Role side,
@@ -63,11 +63,11 @@ final class Volumes {
     }
 
     /**
-     * Gone at a power cut.
+     * A volume's runtime state, which a power cut erases.
      *
-     * @param export the secondary's, by name; of a primary the one that it is connected to; empty for none
-     * @param peer who is connected, with its boot; empty and 0 for nobody
-     * @param ended when the primary ended the mirror in order
+     * @param export the name of the secondary's export, on both sides; empty if there is none
+     * @param peer the connected appliance; empty, with {@code peerBoot} 0, if there is none
+     * @param ended when the primary ended the mirror cleanly
      */
     record Running(Role role, Claim claim, String export, String peer, long peerBoot, Optional<Instant> ended) {
         static final Running NOTHING = new Running(Role.IDLE, Claim.NONE, "", "", 0, Optional.empty());
@@ -133,7 +133,7 @@ final class Volumes {
         return ids;
     }
 
-    /** Whether the mirror that {@code running} tells of is connected at both ends, over a cable that is whole. */
+    /** Whether both ends of the mirror are connected, and the link between them is intact. */
     boolean connected(VolumeId id, Running running) throws IOException {
         if (running.peer().isEmpty() || !world.linked(appliance, running.peer())) {
             return false;
@@ -145,7 +145,7 @@ final class Volumes {
                 && other.export().equals(running.export());
     }
 
-    /** Records what became of the mirror since one last looked: that the link broke, that the appliance had no power. */
+    /** Updates the record after a broken link or a power cut. */
     Entry settle(VolumeId id) throws IOException {
         Entry seen = need(id);
         if (!stale(id, seen)) {
@@ -177,14 +177,14 @@ final class Volumes {
             Sync alone = entry.onLinkLoss() == LinkLoss.BLOCK ? Sync.BLOCKED : Sync.SOLO;
             return entry.sync() == Sync.SYNCING ? entry.with(alone, entry.since()) : entry.with(alone);
         }
-        // Without a connection in this boot nobody knows when the link broke: as early as it can have been.
+        // After a reboot, the time of the link loss is unknown, so assume the earliest.
         Optional<Instant> broke = running.role() == Role.IDLE ? entry.since() : Optional.of(Instant.now());
         return entry.with(Sync.LOST, running.ended().isPresent() ? running.ended() : broke);
     }
 
     /**
-     * A write to the file system on a primary: on disk here, and there while the mirror is replicating, when it returns.
-     * {@code byClient}: not the agent's own.
+     * Writes durably on the primary, and on the secondary if the mirror is replicating. {@code byClient} is false for
+     * the agent's own writes.
      */
     void write(VolumeId id, String file, long offset, byte[] bytes, boolean byClient) throws IOException {
         world.locked(() -> {

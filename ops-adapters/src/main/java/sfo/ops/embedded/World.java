@@ -17,18 +17,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 
-/** The folder that the appliances of a demo share: power, cables, and who answers on the wire. Safe across processes. */
+/**
+ * The directory that simulates the power, links and addresses of a set of appliances. Several processes can share it.
+ */
 public final class World {
-    /** The other end of an appliance's own cable, for {@link #cutLink}: cut, it reaches nobody and has no carrier. */
+    /** The switch's name for {@link #cutLink}. An appliance without that link has no carrier and reaches nothing. */
     public static final String SWITCH = "switch";
 
     private static final long LOCK_SECONDS = 10;
     private static final Map<Path, ReentrantLock> IN_THIS_JVM = new ConcurrentHashMap<>();
 
-    /** @param boot how often it was switched on; changes with every power cut, not with a restart of its agent */
+    /** @param boot the number of times that the appliance was powered on */
     public record Power(boolean on, long boot) {}
 
-    /** Who answers for an address, with which MAC, for which group; it counts only while that boot has power. */
+    /** An address that an appliance serves for a group. The entry is valid only during that boot. */
     public record Wire(String address, String appliance, long boot, String mac, String group) {}
 
     /** Something that reads and changes files. */
@@ -53,12 +55,12 @@ public final class World {
         return root;
     }
 
-    /** What of an appliance outlives a power cut. */
+    /** The directory of an appliance's durable state. */
     public Path appliance(String name) {
         return root.resolve(name);
     }
 
-    /** What of an appliance is gone at a power cut. */
+    /** The directory of the state that a power cut erases. */
     public Path run(String name) {
         return appliance(name).resolve("run");
     }
@@ -81,7 +83,7 @@ public final class World {
         }
     }
 
-    /** Has power now, as before if it had it already; else it boots, with nothing left of what does not outlive one. */
+    /** Boots the appliance with empty runtime state, unless it is already on. Returns the boot number. */
     public long switchOn(String appliance) throws IOException {
         return locked(() -> {
             Power power = power(appliance);
@@ -95,7 +97,7 @@ public final class World {
         });
     }
 
-    /** From here on it serves, answers and writes nothing. Whoever calls this also kills its agent. */
+    /** Stops the appliance from serving, answering and writing. The caller must also kill its agent. */
     public void cutPower(String appliance) throws IOException {
         locked(() -> {
             setPower(appliance, new Power(false, power(appliance).boot()));
@@ -115,12 +117,12 @@ public final class World {
         locked(() -> Files.deleteIfExists(link(one, other)));
     }
 
-    /** Whether its own cable is plugged in. */
+    /** Whether the appliance's link to the switch is intact. */
     public boolean carrier(String appliance) {
         return !Files.exists(link(appliance, SWITCH));
     }
 
-    /** Whether both have power and a frame of one reaches the other. */
+    /** Whether both appliances have power and can reach each other. */
     public boolean linked(String one, String other) throws IOException {
         return power(one).on()
                 && power(other).on()
@@ -129,7 +131,7 @@ public final class World {
                 && !Files.exists(link(one, other));
     }
 
-    /** Those with power and carrier that answer for an address now. More than one is what must never be. */
+    /** The appliances that answer on an address. More than one violates invariant I1. */
     public List<Wire> holders(String address) throws IOException {
         Path folder = root.resolve("wire").resolve(address);
         List<Wire> found = new ArrayList<>();

@@ -1,18 +1,17 @@
 /**
- * Every adapter as files below one folder, the world, that the appliances of a demo or test share; no root, no packages.
- * The same rules as the real ones: what is refused there is refused here, and what is recorded before it acts there is
- * recorded before it acts here.
+ * Simulates every adapter with files in one directory, the world, which the appliances of a demo or test share. It
+ * needs neither root nor packages. It refuses the same requests as the real adapters, and records state in the same order.
  *
  * <pre>
  * power/APPLIANCE             "on 3" or "off 3": whether it has power, and how often it was switched on
- * links/A-B, links/A-switch   there while that cable is cut
- * wire/ADDRESS/APPLIANCE      who answers for an address
+ * links/A-B, links/A-switch   exists while that link is cut
+ * wire/ADDRESS/APPLIANCE      an appliance that answers on an address
  * APPLIANCE/volumes/G/V/      record.json and data/: outlive a power cut
- * APPLIANCE/run/              roles, mounts, group hosts, interfaces, servers: gone at a power cut
- * APPLIANCE/faults/KIND       makes the next act of that adapter fail, see {@link sfo.ops.faults.Faults}
+ * APPLIANCE/run/              roles, mounts, namespaces, interfaces, servers: gone at a power cut
+ * APPLIANCE/faults/KIND       makes the next call of that adapter fail, see {@link sfo.ops.faults.Faults}
  * </pre>
  *
- * Knows the adapters' contracts and the protocol; no actors.
+ * Depends on the adapter interfaces and the protocol, but not on Akka.
  */
 @NullMarked
 package sfo.ops.embedded;

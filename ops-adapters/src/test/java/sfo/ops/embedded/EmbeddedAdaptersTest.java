@@ -24,7 +24,7 @@ import sfo.ops.api.Adapter;
 import sfo.ops.api.AdapterContract;
 import sfo.protocol.plan.Resource;
 
-/** Each step of a failover to an embedded appliance, with those before it done once for all its tests. */
+/** Runs the adapter contract for each step of an embedded failover, with the preceding steps applied once. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @ParameterizedClass
 @ValueSource(
@@ -90,7 +90,7 @@ class EmbeddedAdaptersTest extends AdapterContract<Resource> {
         return resource;
     }
 
-    /** It is done, and its agent ends before it knows. */
+    /** Applies the resource, and fails before reporting success. */
     @Override
     protected void halfApply() throws Exception {
         String name =
@@ -99,7 +99,7 @@ class EmbeddedAdaptersTest extends AdapterContract<Resource> {
         assertThatThrownBy(() -> Pair.apply(pair.b, resource)).hasMessageContaining("fault injected");
     }
 
-    /** All files are as they were. */
+    /** Restores all files to their state before the apply. */
     @Override
     protected void takeAway() throws Exception {
         Map<Path, byte[]> now = files();
@@ -115,7 +115,9 @@ class EmbeddedAdaptersTest extends AdapterContract<Resource> {
         }
     }
 
-    /** And folders, which have nothing in them. The mirrors write their records in the background, under this lock. */
+    /**
+     * Includes directories, with empty content. Takes the lock, because the mirrors write records in the background.
+     */
     private Map<Path, byte[]> files() throws IOException {
         return pair.world.locked(this::readFiles);
     }

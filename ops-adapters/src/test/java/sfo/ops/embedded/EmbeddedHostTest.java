@@ -105,7 +105,7 @@ class EmbeddedHostTest {
     }
 
     @Test
-    void aFailoverCutOffAnywhereRevertsToWhatWas() throws Exception {
+    void aFailoverCanBeRevertedAfterAnyStep() throws Exception {
         pair.startOnA();
         pair.world.cutPower("a");
         Pair.state(pair.b);
@@ -166,7 +166,7 @@ class EmbeddedHostTest {
     }
 
     @Test
-    void anInterfaceThatIsOpenIsFoundDoneAlsoByTheStepThatPreparedIt() throws Exception {
+    void anOpenInterfaceSatisfiesTheClosedInterfaceStep() throws Exception {
         pair.startOnA();
         Resource.ClosedInterface closed = new Resource.ClosedInterface(GROUP, Pair.definition(), "a");
         assertThat(Pair.adapter(pair.a, closed).holds(closed, Pair.inspect(pair.a, closed)))
@@ -174,7 +174,7 @@ class EmbeddedHostTest {
     }
 
     @Test
-    void anInterfaceOpensOnlyWhereItIsThereClosedAndServersNeedTheirVolumes() throws Exception {
+    void stepsFailWithoutTheirPredecessors() throws Exception {
         assertThatThrownBy(
                         () -> Pair.apply(pair.b, new Resource.OpenInterface(GROUP, Pair.definition(), "b", List.of())))
                 .isInstanceOf(HostException.class)
@@ -189,14 +189,14 @@ class EmbeddedHostTest {
     }
 
     @Test
-    void takingAwayTheGroupHostTakesTheAddressOffTheWire() throws Exception {
+    void removingTheNamespaceRemovesTheAddress() throws Exception {
         pair.startOnA();
         Pair.revert(pair.a, new Resource.GroupHost(GROUP), Facts.NOTHING);
         assertThat(pair.world.holders(ADDRESS)).isEmpty();
     }
 
     @Test
-    void anAgentThatRestartsFindsWhatItServedAndAPowerCutLeavesNothingRunning() throws Exception {
+    void resourcesSurviveAnAgentRestartButNotAPowerCut() throws Exception {
         pair.startOnA();
         pair.handle().write(0, Pair.bytes("x"));
         Optional<String> boot = pair.a.bootIdentity();
@@ -220,7 +220,7 @@ class EmbeddedHostTest {
     }
 
     @Test
-    void aProbeFindsAnApplianceWithPowerOverWholeCablesOnly() throws Exception {
+    void aProbeNeedsPowerAndAnIntactLink() throws Exception {
         pair.startOnA();
         List<InetAddress> addresses = List.of(
                 Cidr.literal("address", "10.78.0.11"),
@@ -251,7 +251,7 @@ class EmbeddedHostTest {
     }
 
     @Test
-    void aFaultStrikesOnceAtTheActThatItNames() throws Exception {
+    void anInjectedFaultFiresOnceAtTheNamedOperation() throws Exception {
         Resource resource = new Resource.GroupHost(GROUP);
         pair.fault("b", "group-host", "apply after fail");
         assertThatThrownBy(() -> Pair.apply(pair.b, resource)).hasMessageContaining("fault injected after apply");
@@ -271,7 +271,7 @@ class EmbeddedHostTest {
     }
 
     @Test
-    void aDiskGoesOnAtTheOtherApplianceAndNoneIsMadeForOneThatIsMissing() throws Exception {
+    void aLunSurvivesAFailoverAndAMissingOneIsNotRecreated() throws Exception {
         pair.startOnA();
         EmbeddedClient.Handle disk =
                 new EmbeddedClient(pair.world).disk(ADDRESS, Pair.target().iqn(), Pair.lun());

@@ -47,7 +47,7 @@ class EmbeddedMirrorTest {
         return new Resource.PrimaryVolume(GROUP, volume(), appliance, claim);
     }
 
-    /** Else their watches write on while the folder is removed. */
+    /** Stops the mirror monitors, which would write while the directory is being removed. */
     @AfterEach
     void close() {
         pair.close();
@@ -111,7 +111,7 @@ class EmbeddedMirrorTest {
                 .hasMessageContaining("is inconsistent since");
     }
 
-    /** Its two records are two files. */
+    /** A revert writes two files, so it is not atomic. */
     @Test
     void aRevertThatWasCutOffBetweenItsRecordsIsCompletedByTheNext() throws Exception {
         pair.world.cutLink("a", "b");
@@ -129,14 +129,14 @@ class EmbeddedMirrorTest {
     }
 
     @Test
-    void aDiskOfRealAppliancesIsRefusedByName() {
+    void refusesASharedDisk() {
         Volume shared = volume().on(Map.of("a", "shared:/dev/sdz", "b", "shared:/dev/sdz"));
         assertThatThrownBy(() -> pair.b.mirror().create(GROUP, shared, call()))
                 .hasMessageContaining("no shared:/dev/sdz");
     }
 
     @Test
-    void aReplicaThatOnlyWaitsForItsPrimaryIsAsFitAsBefore() throws Exception {
+    void exportingAReplicaKeepsItPromotable() throws Exception {
         pair.world.cutLink("a", "b");
         Optional<Instant> since = Pair.state(pair.b).since();
         pair.b.mirror().openTarget(GROUP, volume(), A1, false, call());
@@ -186,7 +186,7 @@ class EmbeddedMirrorTest {
     }
 
     @Test
-    void aPromotedReplicaThatNobodyWroteToIsAsFitAsBefore() throws Exception {
+    void revertingAPromotionWithoutWritesRestoresTheReplica() throws Exception {
         pair.world.cutPower("a");
         Instant since = Pair.state(pair.b).since().orElseThrow();
         Pair.apply(pair.b, primary("b", B2));
@@ -205,7 +205,7 @@ class EmbeddedMirrorTest {
     }
 
     @Test
-    void handedBackInOrderBothSidesAreCleanAndTheForwardMirrorCopiesNothing() throws Exception {
+    void aCleanFailbackNeedsNoResync() throws Exception {
         pair.world.cutPower("a");
         Pair.serve(pair.b, B2);
         pair.handle().write(0, Pair.bytes("on-b!"));
@@ -217,7 +217,7 @@ class EmbeddedMirrorTest {
             Pair.revert(pair.b, Pair.plan(pair.b, B2).get(i), before);
         }
         assertThat(Pair.sync(pair.b)).isEqualTo(Sync.CLEAN);
-        Pair.state(pair.a); // looks, as a watch does, before it is told
+        Pair.state(pair.a); // Poll first, as the monitor would.
         pair.a.mirror().closeTarget(GROUP, volume(), true, call());
         assertThat(Pair.sync(pair.a)).isEqualTo(Sync.CLEAN);
         Target target = pair.b.mirror().openTarget(GROUP, volume(), A3, true, call());
@@ -238,7 +238,7 @@ class EmbeddedMirrorTest {
     }
 
     @Test
-    void aReplicaLosesItsPlaceWhenItsPrimaryEndsWithoutOrder() throws Exception {
+    void closingTheExportUncleanlyMarksTheReplicaLost() throws Exception {
         pair.b.mirror().closeTarget(GROUP, volume(), false, call());
         assertThat(Pair.sync(pair.b)).isEqualTo(Sync.LOST);
         assertThat(Pair.state(pair.b).role()).isEqualTo(Role.IDLE);

@@ -32,7 +32,7 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 import sfo.testing.HostTest;
 
-/** What auto-services do to a mirrored volume of a world is on both of its sides. */
+/** Checks that the changes of auto-services reach both replicas of an embedded volume. */
 @Timeout(60)
 class EmbeddedServicesTest {
     private static final Instant OLD = Instant.parse("2020-01-01T00:00:00Z");

@@ -31,7 +31,7 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
-/** Two appliances, a volume, a share and a client in one world; and the acts of an agent, by hand. */
+/** Two embedded appliances with a volume, a share and a client. Tests call the adapters directly, without an agent. */
 final class Pair implements AutoCloseable {
     static final String GROUP = "web";
     static final String ADDRESS = "10.77.0.100";
@@ -100,7 +100,7 @@ final class Pair implements AutoCloseable {
         return new IscsiTarget("vm", IscsiTarget.iqn(GROUP, "vm"), 1, List.of(lun()), List.of(), List.of());
     }
 
-    /** What makes a host serve, in order. */
+    /** The resources of a failover to this host, in order. */
     static List<Resource> plan(EmbeddedHost host, Claim claim) {
         String mount = host.mountPoint(GROUP, "tank").toString();
         Map<String, String> mounts = Map.of("tank", mount);
@@ -146,7 +146,7 @@ final class Pair implements AutoCloseable {
         }
     }
 
-    /** Made on both, formatted on a, which serves it; mirrored. */
+    /** Creates the volume on both appliances, serves it on a, and mirrors it to b. */
     void startOnA() throws HostException {
         a.mirror().create(GROUP, volume(), call());
         b.mirror().create(GROUP, volume(), call());
