@@ -30,8 +30,8 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
 
 /**
- * One object of a settings file while it is read. A value that breaks a rule is noted as a problem and replaced by a
- * harmless one, so that reading goes on and all problems are found at once.
+ * Reads one object of a settings file. An invalid value is recorded as a problem and replaced by a placeholder, so that
+ * one pass finds all problems.
  */
 public final class Section {
     private static final String NOTHING = "";
@@ -60,7 +60,7 @@ public final class Section {
         return text(key, "a literal IPv4 or IPv6 address, such as 10.77.0.11", v -> reachable(key, v));
     }
 
-    /** A text of that form. */
+    /** A string that must match {@code form}. */
     String word(String key, Pattern form, String expected) {
         return text(key, expected, v -> {
             if (!form.matcher(v).matches()) {
@@ -70,7 +70,7 @@ public final class Section {
         });
     }
 
-    /** Of all that it has, whatever they are called. */
+    /** All keys of this object, including unknown ones. */
     Set<String> keys() {
         return object.keySet();
     }
@@ -89,7 +89,7 @@ public final class Section {
         return has(other) || first;
     }
 
-    /** A list of texts of that form; empty if the key is missing. */
+    /** A list of strings that must match {@code form}; empty if the key is missing. */
     List<String> texts(String key, Pattern form, String expected) {
         List<String> texts = new ArrayList<>();
         for (ConfigValue value : has(key) ? list(key, expected) : List.<ConfigValue>of()) {
@@ -173,14 +173,14 @@ public final class Section {
         return least;
     }
 
-    /** With a unit, of which M is 1024 K, or without one. */
+    /** A size with an optional binary unit: 1M is 1024K. */
     long bytes(String key, long least, String expected) {
         long value = 0;
         if (!text(key, expected, UnaryOperator.identity()).isEmpty()) {
             try {
                 value = object.toConfig().getBytes(key);
             } catch (ConfigException.BadValue | ConfigException.WrongType e) {
-                // said below, as of any that is too small
+                // The value stays 0 and is reported below as too small.
             }
             if (value < least) {
                 problem(key, expected);
@@ -226,7 +226,7 @@ public final class Section {
         return sections;
     }
 
-    /** Notes every key that nothing asked for, with the nearest one that there is. Call it when all has been read. */
+    /** Reports every key that was not read, and suggests the closest known key. Call it after reading all values. */
     public void unknownKeys() {
         for (var entry : object.entrySet()) {
             if (!known.contains(entry.getKey())) {
@@ -249,7 +249,7 @@ public final class Section {
         note(value, key, value == null ? NOTHING : shown(value), expected);
     }
 
-    /** @param shown in the place of the value */
+    /** @param shown the text to print instead of the value */
     public void problem(String key, String expected, String shown) {
         note(object.get(key), key, shown, expected);
     }
@@ -334,7 +334,8 @@ public final class Section {
             note(value, key, shown(value), "a single value");
             return Optional.empty();
         }
-        String text = value.atKey("text").getString("text"); // Unlike its number, the text of 0755 keeps the zero.
+        String text = value.atKey("text")
+                .getString("text"); // Use the original text, because 0755 would lose its leading zero as a number.
         try {
             return Optional.of(read.apply(text));
         } catch (Invalid e) {
@@ -404,7 +405,7 @@ public final class Section {
                 : String.valueOf(value.unwrapped());
     }
 
-    /** Levenshtein's. */
+    /** The Levenshtein distance. */
     private static int distance(String a, String b) {
         int[] row = new int[b.length() + 1];
         for (int j = 0; j <= b.length(); j++) {

@@ -8,18 +8,18 @@ import java.util.Optional;
 import sfo.protocol.model.Engine;
 
 /**
- * What an agent is told by its file.
+ * The contents of an agent's settings file.
  *
  * @param appliance this appliance's name
- * @param data durable state: journal, backups, default place of volumes; made if missing
- * @param run what does not outlive a boot: sockets, pid files; made if missing
+ * @param data the directory for the journal, backups and default backing files; created if missing
+ * @param run the directory for sockets, pid files and other state that ends with a reboot; created if missing
  * @param socket the control socket
- * @param witnesses addresses that tell whether this appliance's own networks work: gateways, switches, other hosts
+ * @param witnesses the ping targets, such as gateways, that show whether this appliance's own networks work
  * @param mirrorAddress this appliance's address on the storage network, for the mirrors' exports
- * @param witness whether this agent only votes: it serves no group, and touches nothing of its host
- * @param resyncLimit bytes a second, per volume, that are copied to a replica that is behind; 0: no limit
- * @param snapshotEvery how often a volume that is replicated by snapshots is sent what changed
- * @param kernelNbd whether mirrored volumes are devices of the kernel's NBD client, where it has one, and not files by FUSE
+ * @param witness whether this agent only votes, and never serves a group or changes its host
+ * @param resyncLimit the maximum resync rate of each volume, in bytes per second; 0 for no limit
+ * @param snapshotEvery the interval of snapshot replication
+ * @param kernelNbd whether the built-in mirror prefers the kernel's NBD client to FUSE
  * @param joining how further appliances join
  * @param allowedUnits the systemd units that a group may start on this appliance
  * @param defaultEngine what mirrors a new volume on block devices
@@ -44,7 +44,7 @@ public record Settings(
         Monitoring monitoring,
         List<String> allowedUnits,
         Engine defaultEngine) {
-    /** Where nothing else is said. */
+    /** The default interval of snapshot replication. */
     public static final Duration SNAPSHOT_EVERY = Duration.ofSeconds(30);
 
     /** With the settings of version 0.1.0. */
@@ -127,7 +127,7 @@ public record Settings(
                 List.of());
     }
 
-    /** Of an agent that can serve. */
+    /** For an agent that is not a witness, with the default replication settings. */
     public Settings(
             String appliance,
             Path data,
@@ -191,18 +191,18 @@ public record Settings(
         public static final int PORT = 7803;
     }
 
-    /** Where this agent is reached: Artery's port and the hello endpoint's. */
+    /** This agent's address, with the ports of Akka's Artery transport and of the hello endpoint. */
     public record Endpoint(String host, int port, int helloPort) {}
 
     /** PEM files: RSA PKCS#8 key, certificate, authority. */
     public record Tls(Path key, Path certificate, Path authority) {
-        /** In every appliance's certificate: by it agents know a member, and so do their mirrors. */
+        /** A name in every appliance's certificate, by which agents and mirror daemons recognise a member. */
         public static final String MEMBER = "sfo-member";
     }
 
     /**
-     * @param witness whether its agent only votes
-     * @param fence how it is switched off from here
+     * @param witness whether the peer only votes
+     * @param fence the device with which this appliance powers the peer off
      */
     public record Peer(
             String appliance,
@@ -212,18 +212,18 @@ public record Settings(
             String mirrorAddress,
             boolean witness,
             Optional<Fence> fence) {
-        /** One that can serve. */
+        /** A peer that is not a witness and has no fence device. */
         public Peer(String appliance, String host, int port, int helloPort, String mirrorAddress) {
             this(appliance, host, port, helloPort, mirrorAddress, false, Optional.empty());
         }
     }
 
     /**
-     * A program of fence-agents, and what it is told on its standard input.
+     * A program from the fence-agents package, and the options that it reads from standard input.
      *
-     * @param options by name, as the agent's own page has them; no secrets
-     * @param secrets a file of lines {@code name=value}, which nobody else can read
-     * @param limit of one call of the agent
+     * @param options named as in the program's man page; without secrets
+     * @param secrets a file of {@code name=value} lines that only its owner can read
+     * @param limit the timeout of one invocation
      */
     public record Fence(String agent, Map<String, String> options, Optional<Path> secrets, Duration limit) {}
 
@@ -235,7 +235,7 @@ public record Settings(
                 .toList();
     }
 
-    /** The peers that can serve. */
+    /** The peers that are not witnesses. */
     public List<Peer> servers() {
         return peers.stream().filter(peer -> !peer.witness()).toList();
     }

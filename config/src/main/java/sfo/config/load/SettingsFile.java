@@ -36,7 +36,7 @@ public final class SettingsFile {
 
     private static final Pattern FENCE_AGENT = Pattern.compile("fence_[A-Za-z0-9_-]+");
     private static final Pattern ONE_LINE = Pattern.compile(".+");
-    /** Names of options whose value nobody else may read; that of a script which prints it is none. */
+    /** Matches the names of secret options. An option that names a script which prints the secret does not match. */
     private static final Pattern SECRET = Pattern.compile("(?i)(passw|secret|token)(?!.*script)");
 
     private final List<Problem> problems = new ArrayList<>();
@@ -49,12 +49,12 @@ public final class SettingsFile {
         this.asWitness = asWitness;
     }
 
-    /** @throws SettingsErrors with everything that is wrong, if anything is */
+    /** @throws SettingsErrors with all problems of the file */
     public static Settings load(Path file) {
         return load(file, false);
     }
 
-    /** @param asWitness whether it has to be the file of an agent that only votes */
+    /** @param asWitness whether the file must configure a witness */
     public static Settings load(Path file, boolean asWitness) {
         return new SettingsFile(file, asWitness).read();
     }
@@ -73,7 +73,7 @@ public final class SettingsFile {
         return settings;
     }
 
-    /** HOCON makes one object of two that stand side by side: a forgotten comma would silently lose the first peer. */
+    /** HOCON merges adjacent objects, so a missing comma would silently drop the first of two peers. */
     private void forgottenCommas() {
         try {
             int number = 0;

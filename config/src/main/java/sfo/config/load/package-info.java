@@ -1,4 +1,4 @@
-/** Settings files to records: every rule with its error, all errors at once, each with file, line and key. */
+/** Parses and validates settings files. Reports all errors at once, each with its file, line and key. */
 @NullMarked
 package sfo.config.load;
 

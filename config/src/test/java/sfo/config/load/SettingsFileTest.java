@@ -33,7 +33,7 @@ class SettingsFileTest {
     }
 
     @Test
-    void theShippedExampleIsGood() throws IOException {
+    void loadsTheShippedExample() throws IOException {
         Settings settings = SettingsFile.load(write(example));
 
         assertThat(settings.appliance()).isEqualTo("a");
@@ -50,7 +50,7 @@ class SettingsFileTest {
     }
 
     @Test
-    void whatNeedNotBeSaidHasADefault() throws IOException {
+    void optionalKeysHaveDefaults() throws IOException {
         Settings settings = SettingsFile.load(write("""
                 sfo {
                   appliance = a
@@ -69,14 +69,14 @@ class SettingsFileTest {
     }
 
     @Test
-    void aResyncMayBeHeldToSoManyBytesASecond() throws IOException {
+    void readsTheResyncLimit() throws IOException {
         assertThat(SettingsFile.load(write(example.replace("# resync-limit = 100M", "resync-limit = 100M")))
                         .resyncLimit())
                 .isEqualTo(100L << 20);
     }
 
     @Test
-    void mirroredVolumesMayBeFilesEverywhere() throws IOException {
+    void kernelNbdCanBeDisabled() throws IOException {
         assertThat(SettingsFile.load(write(example)).kernelNbd()).isTrue();
         assertThat(SettingsFile.load(write(example.replace("# kernel-nbd = false", "kernel-nbd = false")))
                         .kernelNbd())
@@ -84,14 +84,14 @@ class SettingsFileTest {
     }
 
     @Test
-    void snapshotsMayBeSentMoreOften() throws IOException {
+    void readsTheSnapshotInterval() throws IOException {
         assertThat(SettingsFile.load(write(example.replace("# snapshot-every = 30s", "snapshot-every = 5s")))
                         .snapshotEvery())
                 .isEqualTo(Duration.ofSeconds(5));
     }
 
     @Test
-    void anAgentOnlyVotesIfItsFileSaysSoAndItsFlagDoesNotDisagree() throws IOException {
+    void theWitnessFlagMustAgreeWithTheFile() throws IOException {
         Path member = Files.writeString(folder.resolve("member.conf"), example);
         Path witness = write(example.replace("appliance = a\n", "appliance = a\n  witness = true\n")
                 .replace("appliance = b,", "appliance = b, witness = true,"));
@@ -110,7 +110,7 @@ class SettingsFileTest {
     }
 
     @Test
-    void aPeerMaySayHowItIsSwitchedOffFromHere() throws IOException {
+    void readsAPeersFenceDevice() throws IOException {
         Settings.Fence fence = SettingsFile.load(
                         write(
                                 fenced(
@@ -247,7 +247,7 @@ class SettingsFileTest {
     }
 
     @Test
-    void whatFollowsFromAnErrorIsNoneOfItsOwn() throws IOException {
+    void doesNotReportFollowOnErrors() throws IOException {
         assertThat(load(example.replace(line("endpoint {"), "  endpoint { host = 10.77.0.11 }\n"))
                         .problems())
                 .extracting(SettingsErrors.Problem::key)
@@ -255,14 +255,14 @@ class SettingsFileTest {
     }
 
     @Test
-    void aSocketPathThatTheKernelCannotTakeIsRefused() throws IOException {
+    void rejectsASocketPathThatIsTooLong() throws IOException {
         assertThat(load(example.replace("/run/sfo/control.sock", "/" + "x".repeat(100))))
                 .hasMessageContaining("sfo.socket")
                 .hasMessageContaining("100 bytes");
     }
 
     @Test
-    void aForgottenCommaBetweenTwoPeersIsAnErrorAndDoesNotLoseOne() throws IOException {
+    void rejectsAMissingCommaBetweenPeers() throws IOException {
         String peer = line("appliance = b");
         assertThat(load(example.replace(peer, peer + peer.replace("appliance = b", "appliance = c"))))
                 .hasMessageContaining("comma between } and {");
@@ -276,7 +276,7 @@ class SettingsFileTest {
     }
 
     @Test
-    void aFileThatIsNotThereIsNamed() {
+    void namesAMissingFile() {
         SettingsErrors errors = Objects.requireNonNull(
                 catchThrowableOfType(SettingsErrors.class, () -> SettingsFile.load(folder.resolve("none.conf"))));
         assertThat(errors).hasMessageContaining("none.conf");
