@@ -25,12 +25,12 @@ final class Addresses {
         return true;
     }
 
-    /** Whether it lies in a network with others. */
+    /** Whether the prefix is shorter than the address, so that its network has other hosts. */
     static boolean hasNetwork(Cidr address) {
         return address.prefix() < address.address().getAddress().length * 8;
     }
 
-    /** The network that an address lies in: its bits past the prefix are none. */
+    /** The address with its host bits cleared. */
     static Cidr network(Cidr address) {
         byte[] bytes = address.address().getAddress();
         for (int bit = address.prefix(); bit < bytes.length * 8; bit++) {
@@ -39,7 +39,7 @@ final class Addresses {
         return new Cidr(Frames.address(bytes), address.prefix());
     }
 
-    /** One form for one set, for facts. */
+    /** A canonical text for a set of addresses, so that facts can be compared. */
     static String text(Collection<Cidr> addresses) {
         return addresses.stream().map(Cidr::toString).sorted().collect(Collectors.joining(" "));
     }

@@ -16,15 +16,15 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 
 /**
- * Tells the wire where a failover address is now, and clients that their old connections are gone: at once, and again in
- * the background, since a first frame is easily lost (a switch port that still learns, a NIC that just got carrier).
+ * Announces failover addresses and resets clients' old connections. Both are repeated in the background, because the
+ * first frame is easily lost on a switch port that is still learning or a NIC that has just gained carrier.
  */
 final class Announcer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Announcer.class);
     private static final List<Long> AGAIN = List.of(100L, 300L, 1000L, 3000L, 10_000L);
     /**
-     * An appliance that hung, and goes on, speaks for the address until it lets go: from then on switches look for it there,
-     * until its holder speaks, which it may have no other reason to.
+     * The interval of periodic announcements. A former owner that wakes from a hang briefly sends from the failover
+     * MAC, and switches then forward to it until the active appliance sends another frame.
      */
     private static final Duration REFRESH = Duration.ofSeconds(5);
 
@@ -34,7 +34,7 @@ final class Announcer implements AutoCloseable {
         void send() throws HostException;
     }
 
-    /** One announcement that is being repeated; each is itself, so no record. */
+    /** An announcement that is being repeated. Not a record, because instances are compared by identity. */
     private static final class Running {
         private final List<RawSocket> sockets;
         private final List<Packet> packets;
@@ -56,7 +56,7 @@ final class Announcer implements AutoCloseable {
             repeats.add(at);
         }
 
-        /** Unless this host hung itself: another one may hold the address now. */
+        /** Skips the announcement if this host has just hung, because another appliance may now own the address. */
         void refresh() throws HostException {
             long last = refreshed;
             refreshed = System.nanoTime();
@@ -78,7 +78,7 @@ final class Announcer implements AutoCloseable {
         return thread;
     });
 
-    /** As {@link #announce} goes on: for an interface that was opened before this agent began. */
+    /** Starts only the periodic announcements, for an interface that a previous agent process opened. */
     void refresh(Namespace where, String device, byte[] mac, List<InetAddress> addresses, Call call)
             throws HostException {
         Key key = announcing(where, device);
@@ -95,7 +95,7 @@ final class Announcer implements AutoCloseable {
         return new Key(where, device, "announce");
     }
 
-    /** Gratuitous ARP and unsolicited neighbour advertisements, until it is stopped; the first are sent when this returns. */
+    /** Sends gratuitous ARP and unsolicited neighbour advertisements now, and repeats them until stopped. */
     void announce(Namespace where, String device, byte[] mac, List<InetAddress> addresses, Call call)
             throws HostException {
         Key key = announcing(where, device);
@@ -118,14 +118,14 @@ final class Announcer implements AutoCloseable {
 
     private void refresh(Key key, Running one) {
         long pause = REFRESH.toMillis();
-        // what was due while this host hung is not made up for
+        // A fixed delay does not catch up on the runs that were missed during a hang.
         one.repeat(
                 timer.scheduleWithFixedDelay(() -> again(key, one, one::refresh), pause, pause, TimeUnit.MILLISECONDS));
     }
 
     /**
-     * Makes clients notice that their connections ended: each gets an acknowledgement that fits nothing, answers with
-     * what would fit, and this host, which knows no such connection, resets it.
+     * Resets clients' connections with a "tickle ACK". The client answers an ACK that has invalid sequence numbers with
+     * the valid ones. This host does not know the connection, so it replies with a reset that the client accepts.
      */
     void reset(Namespace where, String device, List<Connections.Connection> connections, Call call)
             throws HostException {
@@ -142,7 +142,7 @@ final class Announcer implements AutoCloseable {
                 try {
                     socket.send(segment, c.client());
                 } catch (HostException e) {
-                    // one client that no route leads to any more must not keep the others from being told
+                    // One unreachable client must not prevent the other resets.
                     LOG.info("failed to reset connection {}: {}", c, e.getMessage());
                 }
             });
@@ -185,7 +185,7 @@ final class Announcer implements AutoCloseable {
         }
     }
 
-    /** Ends what goes on for one device. */
+    /** Stops the announcements and resets on one device. */
     void stop(Namespace where, String device) {
         running.forEach((key, one) -> {
             if (key.where().equals(where) && key.device().equals(device)) {
@@ -194,7 +194,7 @@ final class Announcer implements AutoCloseable {
         });
     }
 
-    /** Ends what goes on in a namespace: an open socket would keep it alive after its name is gone. */
+    /** Stops all announcements and resets in a namespace. An open socket would keep it alive after its deletion. */
     void stop(Namespace where) {
         running.forEach((key, one) -> {
             if (key.where().equals(where)) {

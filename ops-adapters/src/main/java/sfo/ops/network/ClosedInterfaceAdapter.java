@@ -16,9 +16,9 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.ClosedInterface;
 
 /**
- * The failover interface in the group host, named as its slot, with MAC and addresses, and down. On a shared NIC it is a
- * macvlan, made right in the group host; a spare NIC moves there itself ({@link SpareNic}). Whether it was opened since is
- * {@link OpenInterfaceAdapter}'s: it {@link #holds} either way, so that a saga that goes on after a restart finds it done.
+ * Creates the failover interface in the group's namespace, with its MAC and IP addresses, and leaves it down. On a
+ * shared NIC it is a macvlan; a {@link SpareNic} is moved there instead. The resource still {@link #holds} after {@link
+ * OpenInterfaceAdapter} has opened it, so that a recovering saga sees this step as done.
  */
 final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
     static final String NIC = "nic";
@@ -44,7 +44,11 @@ final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
         this.needs = needs;
     }
 
-    /** Where this appliance puts the interface. @throws HostException if the group does not say */
+    /**
+     * The NIC for the interface on this appliance.
+     *
+     * @throws HostException if the group defines none
+     */
     static Nic nic(FailoverInterface definition, String appliance) throws HostException {
         Nic nic = definition.nics().get(appliance);
         if (nic == null) {
@@ -146,7 +150,7 @@ final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
         }
     }
 
-    /** @param mac empty for whatever it has */
+    /** @param mac empty to keep the current address */
     record Wanted(List<Cidr> addresses, Optional<Mac> mac, boolean up) {}
 
     private Facts shared(ClosedInterface resource, Call call) throws HostException {
@@ -204,7 +208,10 @@ final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
         settle(ip, group, there.get(), wanted, call);
     }
 
-    /** Makes a device that is in the group host quiet, and gives it MAC and addresses; these come last: they tell that it is done. */
+    /**
+     * Disables the device's autoconfiguration, and sets its MAC and IP addresses. The IP addresses come after the other
+     * settings, because they mark the step as complete.
+     */
     static void settle(Ip ip, Namespace group, Ip.Link link, Wanted wanted, Call call) throws HostException {
         String on = " dev " + link.name();
         List<String> lines = new ArrayList<>();
@@ -223,7 +230,7 @@ final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
         }
         for (Cidr address : wanted.addresses()) {
             if (replaces || !link.given().contains(address)) {
-                // its network's route comes when it opens
+                // The prefix route is added when the interface opens.
                 lines.add("addr add " + address + on + " noprefixroute"
                         + (address.isV6() ? " nodad" : address.prefix() < 31 ? " brd +" : ""));
             }

@@ -24,9 +24,8 @@ import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Invalid;
 
 /**
- * Clients' TCP connections to the servers in a group host, from the kernel's own tables; no process is started. The
- * tables are the whole host's, and slow to go through (milliseconds): they are read only when the group host's own
- * counters say that a connection came or went.
+ * Lists clients' TCP connections to a group's servers from /proc, without starting a process. The kernel takes
+ * milliseconds to scan its host-wide tables, so they are read only when the namespace's TCP counters change.
  */
 final class Connections {
     private static final Pattern FORM = Pattern.compile("(.+):(\\d{1,5}) (.+):(\\d{1,5})");
@@ -72,12 +71,12 @@ final class Connections {
         }
     }
 
-    /** What was read when the counters stood so. */
+    /** The cached connections, and the counters at the time they were read. */
     private record Seen(List<String> counters, List<String> connections) {}
 
     private final Map<String, Seen> latest = new ConcurrentHashMap<>();
 
-    /** Those established now; none if there is no group host here. */
+    /** The established connections; empty if the group has no namespace here. */
     List<String> of(String group) throws HostException {
         Namespace host = Namespace.of(group);
         if (!host.isSound()) {
@@ -97,7 +96,7 @@ final class Connections {
         return now.connections;
     }
 
-    /** How many TCP connections were accepted so far, and how many are there, of the kernel's {@code net/snmp}. */
+    /** The numbers of accepted and of currently established TCP connections, from {@code net/snmp}. */
     static List<String> counters(List<String> snmp) {
         List<List<String>> tcp = snmp.stream()
                 .filter(line -> line.startsWith("Tcp:"))
@@ -119,7 +118,7 @@ final class Connections {
         return lines;
     }
 
-    /** The connections that were accepted here: to a port that is listened on, and not by way of loopback. */
+    /** The established connections to a listening port, except those over loopback. */
     static List<String> parse(List<String> lines) {
         Set<Integer> served = new HashSet<>();
         List<Connection> open = new ArrayList<>();
@@ -145,7 +144,7 @@ final class Connections {
         return Integer.parseInt(word.substring(word.indexOf(':') + 1), 16);
     }
 
-    /** Words of 32 bits as they lie in memory; an IPv4 address mapped into IPv6 becomes IPv4. */
+    /** Parses hexadecimal 32-bit words in native byte order. An IPv4-mapped address becomes IPv4. */
     private static InetAddress address(String word) {
         byte[] hex = HexFormat.of().parseHex(word.substring(0, word.indexOf(':')));
         ByteBuffer in = ByteBuffer.wrap(hex);

@@ -18,12 +18,12 @@ final class Frames {
     private static final byte[] ALL_NODES = HexFormat.of().parseHex("ff020000000000000000000000000001");
     private static final HexFormat COLONS = HexFormat.ofDelimiter(":");
 
-    /** Who says to have an address. */
+    /** An IP address and the MAC address that claims it. */
     record Owner(InetAddress address, String mac) {}
 
     private Frames() {}
 
-    /** Who has {@code target}? An ARP request, or a neighbour solicitation; {@code sender} may be unspecified (a probe). */
+    /** An ARP request or neighbour solicitation for {@code target}. An unspecified {@code sender} makes it a probe. */
     static byte[] question(byte[] mac, InetAddress sender, InetAddress target) {
         if (target.getAddress().length == 4) {
             return arp(1, BROADCAST, mac, sender.getAddress(), new byte[6], target.getAddress());
@@ -40,7 +40,7 @@ final class Frames {
         return icmp6(mac, sender.getAddress(), group, body.array());
     }
 
-    /** {@code address} is at {@code mac} now: gratuitous ARP (request and reply, since hosts differ), or an advertisement. */
+    /** A neighbour advertisement, or gratuitous ARP as both request and reply, because hosts accept different forms. */
     static byte[][] announcement(byte[] mac, InetAddress address) {
         byte[] ip = address.getAddress();
         if (ip.length == 4) {
@@ -99,7 +99,7 @@ final class Frames {
         return OptionalInt.of(get16(packet, start + 6));
     }
 
-    /** A TCP segment without data, as a whole IP packet. ACK with numbers that fit nothing makes its receiver say what fits. */
+    /** An IP packet with an empty TCP ACK. Its invalid sequence numbers make the receiver reply with the valid ones. */
     static byte[] segment(InetAddress from, int fromPort, InetAddress to, int toPort) {
         byte[] source = from.getAddress();
         byte[] target = to.getAddress();
@@ -152,7 +152,7 @@ final class Frames {
     private static byte[] icmp6(byte[] mac, byte[] from, byte[] group, byte[] body) {
         put16(body, 2, checksum(body, pseudo(from, group, body.length, 58)));
         byte[] packet = ip6(from, group, 58, body);
-        packet[7] = (byte) 255; // neighbour discovery is void with less
+        packet[7] = (byte) 255; // Neighbour discovery requires a hop limit of 255.
         return ByteBuffer.allocate(ETHERNET + packet.length)
                 .put((byte) 0x33)
                 .put((byte) 0x33)
@@ -179,7 +179,10 @@ final class Frames {
         return sum(from) + sum(to) + length + protocol;
     }
 
-    /** The Internet checksum (RFC 1071) of {@code data}, over {@code initial}; zero for data that carries its own. */
+    /**
+     * The Internet checksum (RFC 1071), starting from {@code initial}. It is zero if the data includes a valid
+     * checksum.
+     */
     static int checksum(byte[] data, int initial) {
         int sum = initial + sum(data);
         while (sum >> 16 != 0) {

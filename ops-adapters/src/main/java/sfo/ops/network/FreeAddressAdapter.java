@@ -21,12 +21,11 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.FreeAddress;
 
 /**
- * The duplicate-address check: ARP probes (RFC 5227) and neighbour solicitations from the unspecified address, for all
- * addresses at once, with the NIC's own MAC. What it finds counts for two seconds, so that a look before, the check and a
- * look after it cost one check.
+ * Checks for duplicate addresses with ARP probes (RFC 5227) and neighbour solicitations, sent from the NIC's own MAC.
+ * The result is cached for two seconds, so that inspect, apply and the final inspect share one probe.
  *
- * <p>A spare NIC is looked at before it moves, by whichever comes first, this or {@link ClosedInterfaceAdapter}: once it
- * carries the failover MAC, nothing may be sent from it.
+ * <p>A spare NIC is probed before it moves, either by this adapter or by {@link ClosedInterfaceAdapter}. Once it has
+ * the failover MAC, it must send nothing.
  */
 final class FreeAddressAdapter implements Adapter<FreeAddress> {
     private static final String FREE = "free";
@@ -47,7 +46,7 @@ final class FreeAddressAdapter implements Adapter<FreeAddress> {
         this.needs = needs;
     }
 
-    /** Held by whoever changes a spare NIC. */
+    /** The lock that guards changes to a spare NIC. */
     ReentrantLock spare(String device) {
         return spares.computeIfAbsent(device, d -> new ReentrantLock());
     }
@@ -105,7 +104,7 @@ final class FreeAddressAdapter implements Adapter<FreeAddress> {
         if (holds(resource, inspect(resource, call))) {
             return;
         }
-        // who was there a moment ago may be gone
+        // Probe again: the host that answered earlier may be gone.
         verdicts.remove(resource);
         Facts facts = inspect(resource, call);
         if (holds(resource, facts)) {
@@ -145,7 +144,7 @@ final class FreeAddressAdapter implements Adapter<FreeAddress> {
             return probe(resource, group, moved.get(), links, call);
         }
         if (moved.isPresent()) {
-            // it moves only after it was looked at, and nothing may be sent from it now
+            // The NIC was probed before it moved, and must send nothing now.
             return free(resource.definition());
         }
         Ip.Link nic = Nics.named(device, links, slot);

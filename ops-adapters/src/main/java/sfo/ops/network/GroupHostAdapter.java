@@ -59,7 +59,7 @@ final class GroupHostAdapter implements Adapter<GroupHost> {
     public void apply(GroupHost resource, Call call) throws HostException {
         Namespace host = Namespace.of(resource.group());
         if (host.isThere() && !host.isSound()) {
-            // left by a creation that was cut off between the name and the namespace
+            // An interrupted "ip netns add" left the file without a namespace.
             ip.act(Namespace.OWN, List.of("netns del " + host), call);
         }
         if (!host.isThere()) {

@@ -17,9 +17,9 @@ import java.util.function.Predicate;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 
-/** Questions sent on the wire several times, all at once, and who answered them. One thread uses one inquiry. */
+/** Sends several rounds of probes to a set of addresses, and collects the replies. Not thread-safe. */
 final class Inquiry implements AutoCloseable {
-    /** When the questions are asked, in milliseconds, and how long answers are awaited. */
+    /** The send times and the end of the wait, in milliseconds from the start. */
     record Rhythm(List<Integer> at, int end) {
         static final Rhythm SHORT = new Rhythm(List.of(0, 100, 200), 300);
         static final Rhythm PATIENT = new Rhythm(List.of(0, 20, 100, 250, 500, 1000, 2000), 3000);
@@ -45,7 +45,7 @@ final class Inquiry implements AutoCloseable {
     private final Set<Question> sent = new LinkedHashSet<>();
     private final Map<InetAddress, String> failures = new LinkedHashMap<>();
 
-    /** Asks by ARP or neighbour discovery, on one device; the key is the address asked for, the value who asks. */
+    /** Adds ARP or neighbour discovery probes on one device. {@code senders} maps each target to a source address. */
     void neighbours(Namespace where, Ip.Link device, Map<InetAddress, InetAddress> senders, Call call)
             throws HostException {
         byte[] mac = new sfo.protocol.model.Mac(device.mac()).octets();
@@ -71,7 +71,7 @@ final class Inquiry implements AutoCloseable {
         }
     }
 
-    /** Asks by ICMP echo, by way of the kernel's routes; {@code device} forces one. */
+    /** Adds ICMP echo probes, which follow the routing table unless {@code device} is given. */
     void echo(Namespace where, Optional<String> device, Collection<InetAddress> targets, Call call)
             throws HostException {
         echo(where, device, targets, 0, call);
@@ -105,16 +105,16 @@ final class Inquiry implements AutoCloseable {
         }
     }
 
-    /** Why an address was not asked at all (its silence proves nothing); empty if it was. */
+    /** Why an address could not be probed, in which case its silence proves nothing; empty if it was probed. */
     Optional<String> failure(InetAddress address) {
         boolean asked = sent.stream().anyMatch(q -> q.address().equals(address) && !broken.containsKey(q.by()));
         return asked ? Optional.empty() : Optional.of(failures.getOrDefault(address, "no probe was sent"));
     }
 
     /**
-     * Asks, and waits until the answers are {@code enough} or the time is over.
+     * Sends the probes until the replies are {@code enough} or the time is up.
      *
-     * @return by address, what answered; of those that are missing, {@link #failure} tells whether they were asked
+     * @return the replies by address; for a missing address, check {@link #failure}
      */
     Map<InetAddress, Set<String>> run(Rhythm rhythm, Predicate<Set<InetAddress>> enough, Call call)
             throws HostException {
@@ -158,7 +158,7 @@ final class Inquiry implements AutoCloseable {
                                 .add(owner.mac()));
             }
         } catch (HostException e) {
-            // such as its NIC that goes down meanwhile: what others hear still counts
+            // For example, this socket's NIC went down. Replies on the other sockets still count.
             broken.put(socket, String.valueOf(e.getMessage()));
             questions.stream()
                     .filter(q -> q.by().equals(socket))

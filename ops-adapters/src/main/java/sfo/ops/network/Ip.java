@@ -14,7 +14,7 @@ import sfo.protocol.json.Json;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Mac;
 
-/** The {@code ip} command, one process for any number of questions or acts. */
+/** Runs {@code ip} in batch mode, with one process for any number of queries or changes. */
 public final class Ip {
     private final Exec exec;
 
@@ -23,12 +23,12 @@ public final class Ip {
     }
 
     /**
-     * A device as {@code ip} shows it.
+     * A device as {@code ip} reports it.
      *
-     * @param carrier whether it is up and its wire is there
+     * @param carrier whether it is up and has a link
      * @param kind such as {@code macvlan}; empty for hardware
-     * @param parent index of the device below, 0 if none or not known by index
-     * @param parentName name of the device below, if in the same namespace
+     * @param parent the lower device's index; 0 if there is none, or it is not reported by index
+     * @param parentName the lower device's name, if it is in the same namespace
      * @param masterKind the kind of its master, such as {@code bridge}
      */
     public record Link(
@@ -46,20 +46,22 @@ public final class Ip {
             int mtu,
             String masterKind) {
 
-        /** A macvlan as it is right after it was made. */
+        /** The state of a newly created macvlan. */
         static Link fresh(String name, Optional<Mac> mac) {
             String address = mac.map(Mac::value).orElse("");
             return new Link(0, name, address, false, false, true, "macvlan", "", 0, "", List.of(), 0, "");
         }
 
-        /** Addresses that were given to it; the kernel makes those of the link alone by itself. */
+        /** The configured addresses, without the IPv6 link-local ones that the kernel generates. */
         List<Cidr> given() {
             return addresses.stream()
                     .filter(a -> !(a.isV6() && a.address().isLinkLocalAddress()))
                     .toList();
         }
 
-        /** Its own address to ask from: of the target's network, or of the link, else the unspecified one. */
+        /**
+         * The source address for a probe: one in the target's network or link-local, otherwise the unspecified address.
+         */
         public InetAddress senderFor(InetAddress target) {
             boolean v6 = target.getAddress().length == 16;
             return addresses.stream()
@@ -81,7 +83,7 @@ public final class Ip {
         return links(where, call).stream().filter(l -> l.name().equals(device)).findFirst();
     }
 
-    /** The answers to questions that all can be answered, in their order. */
+    /** Returns one result per query, in order. Fails if any query does. */
     List<JsonNode> ask(Namespace where, List<String> questions, Call call) throws HostException {
         List<JsonNode> answers = parse(exec.need(call, argv(where, "-j", "-d", "-batch", "-"), lines(questions)));
         if (answers.size() != questions.size()) {
@@ -91,7 +93,7 @@ public final class Ip {
         return answers;
     }
 
-    /** The answer to one question about one address family ({@code -4} or {@code -6}). */
+    /** Runs one query for one address family ({@code -4} or {@code -6}). */
     JsonNode askOne(Namespace where, String family, String question, Call call) throws HostException {
         List<String> argv = argv(where, "-j", family);
         argv.addAll(List.of(question.split(" ")));
@@ -99,7 +101,7 @@ public final class Ip {
         return answers.isEmpty() ? Json.MAPPER.createArrayNode() : answers.get(0);
     }
 
-    /** The answers to those questions that have one. */
+    /** Returns the results of the queries that succeed. */
     List<JsonNode> askAny(Namespace where, List<String> questions, Call call) throws HostException {
         return parse(exec.run(call, argv(where, "-j", "-d", "-force", "-batch", "-"), lines(questions))
                 .out());
@@ -120,7 +122,7 @@ public final class Ip {
             return;
         }
         Exec.Output output = exec.run(call, argv, lines(lines));
-        // one that carries them out has nothing to say
+        // A successful batch prints nothing.
         if (!output.ok() || !output.out().isEmpty()) {
             throw new HostException("ip failed in network namespace " + where + " while running \""
                     + String.join("; ", lines) + "\": " + (output.err() + output.out()).strip());
@@ -138,7 +140,7 @@ public final class Ip {
         return String.join("\n", lines) + "\n";
     }
 
-    /** One array per question, one after the other. (Not by readValues, which takes the first array for the list.) */
+    /** Parses one JSON array per query. Jackson's readValues would mistake the first array for the whole sequence. */
     private static List<JsonNode> parse(String out) throws HostException {
         List<JsonNode> answers = new ArrayList<>();
         try (JsonParser parser = Json.MAPPER.createParser(out)) {

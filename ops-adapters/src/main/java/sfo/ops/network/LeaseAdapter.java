@@ -17,15 +17,15 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.IsolationLease;
 
 /**
- * The isolation lease: per interface a table of the netdev family in the group host, whose two chains, where frames of any
- * protocol come in from the device and go out to it, drop all of them unless the one element of a set is there. That has a
- * timeout: the kernel takes it away by itself. {@link LeaseElements} renews it.
+ * Enforces the isolation lease with one nftables netdev table per interface. Its ingress and egress chains drop every
+ * frame unless a set contains the interface. That element has a timeout, so the kernel removes it unless {@link
+ * LeaseElements} renews it.
  */
 final class LeaseAdapter implements Adapter<IsolationLease> {
     private final Exec exec;
-    /** By group, until when frames may pass. */
+    /** The requested end of each group's lease. */
     private final Map<String, Long> until = new ConcurrentHashMap<>();
-    /** By group, when what was last written ends. */
+    /** The end of each group's lease as last written to the kernel. */
     private final Map<String, Long> written = new ConcurrentHashMap<>();
 
     LeaseAdapter(Exec exec) {
@@ -89,7 +89,7 @@ final class LeaseAdapter implements Adapter<IsolationLease> {
                             + made.err().strip()
                             + "; use Linux 5.16 or newer with CONFIG_NETFILTER_EGRESS (see: uname -r), or create the group without --lease");
         }
-        // all else works as well without it, until the day on which it is needed
+        // Verify the rules, because their absence would go unnoticed until a partition.
         if (!holds(resource, inspect(resource, call))) {
             throw new HostException("nft reported success, but there is no isolation lease on " + slot + " in " + host
                     + "; see: ip netns exec " + host + " nft list ruleset");
@@ -105,7 +105,7 @@ final class LeaseAdapter implements Adapter<IsolationLease> {
         until.remove(resource.group());
         written.remove(resource.group());
         Exec.Output gone = nft(host, "delete table " + table(resource.slot()), call);
-        // one that takes it away has nothing to say
+        // A successful removal prints nothing.
         if (!gone.out().isEmpty() || (!gone.ok() && !isMissing(gone))) {
             throw new HostException("failed to remove the isolation lease on " + resource.slot() + " in " + host
                     + ": nft: " + (gone.err() + gone.out()).strip());
@@ -145,7 +145,7 @@ final class LeaseAdapter implements Adapter<IsolationLease> {
     }
 
     private static boolean isMissing(Exec.Output output) {
-        // without nft, "ip netns exec" says the same of that
+        // Also match nft's "Error: ", because "ip netns exec" reports a missing nft with the same errno text.
         return output.err().contains("Error: ") && output.err().contains("No such file or directory");
     }
 
@@ -157,7 +157,7 @@ final class LeaseAdapter implements Adapter<IsolationLease> {
         return table(slot) + " open { \"" + slot + "\"" + timeout + " }";
     }
 
-    /** Nothing if that is past. */
+    /** The nft command that adds the element; empty if the deadline has passed. */
     private static String added(String slot, long until) {
         long millis = TimeUnit.NANOSECONDS.toMillis(until - System.nanoTime());
         return millis <= 0 ? "" : "add element " + element(slot, " timeout " + millis + "ms") + "\n";

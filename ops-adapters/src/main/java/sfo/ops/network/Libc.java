@@ -5,7 +5,7 @@ import com.sun.jna.Native;
 import com.sun.jna.NativeLong;
 import com.sun.jna.Pointer;
 
-/** The system calls that the JDK lacks, as they are. A failed one throws with its errno. */
+/** Direct bindings to the system calls that the JDK lacks. A failed call throws with its errno. */
 final class Libc {
     static final int AF_INET = 2;
     static final int AF_INET6 = 10;
@@ -62,7 +62,7 @@ final class Libc {
 
     static native int if_nametoindex(String name) throws LastErrorException;
 
-    /** The words for an errno, as far as the product meets them. */
+    /** A message for each errno that the agent expects. */
     static String words(LastErrorException e) {
         return switch (e.getErrorCode()) {
             case 1 -> "not permitted (EPERM): root or CAP_NET_ADMIN, CAP_NET_RAW and CAP_SYS_ADMIN are needed";

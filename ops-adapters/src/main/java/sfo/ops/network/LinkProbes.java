@@ -40,7 +40,7 @@ public final class LinkProbes {
         this.appliance = appliance;
     }
 
-    /** @param served whether the group is served here. Otherwise a spare NIC is down, and says nothing. */
+    /** @param served whether the group is served here. If not, a spare NIC is down and is not probed. */
     public List<Fault> faults(GroupDefinition group, boolean served, Call call) throws HostException {
         List<Fault> found = new ArrayList<>();
         for (FailoverInterface slot : group.interfaces()) {

@@ -32,12 +32,11 @@ public record Namespace(Optional<String> name) {
         return new Namespace(Optional.of(name));
     }
 
-    /** The group host of a group. */
     public static Namespace of(String group) {
         return named(PREFIX + group);
     }
 
-    /** All group hosts that are here, of whichever group. */
+    /** The namespaces of all groups on this host. */
     static List<Namespace> groupHosts() throws HostException {
         if (!Files.isDirectory(FOLDER)) {
             return List.of();
@@ -54,12 +53,12 @@ public record Namespace(Optional<String> name) {
         }
     }
 
-    /** Whether there is something by this name, sound or broken. */
+    /** Whether the namespace's file exists, even if it is broken. */
     boolean isThere() {
         return name.isEmpty() || Files.exists(path(), LinkOption.NOFOLLOW_LINKS);
     }
 
-    /** Whether it can be entered. A creation that was cut off leaves a plain file, which is none. */
+    /** Whether the namespace can be entered. An interrupted creation leaves only a plain file. */
     boolean isSound() {
         try {
             Object kind = Files.getAttribute(Path.of("/proc/self/ns/net"), "unix:dev");
@@ -69,7 +68,7 @@ public record Namespace(Optional<String> name) {
         }
     }
 
-    /** @throws HostException if the group host is not here, or broken */
+    /** @throws HostException if the namespace is missing or broken */
     Namespace needed() throws HostException {
         if (isSound()) {
             return this;
@@ -82,12 +81,12 @@ public record Namespace(Optional<String> name) {
         return name.map(FOLDER::resolve).orElse(Path.of("/proc/self/ns/net"));
     }
 
-    /** How {@code ip link set DEVICE netns} is told of it. */
+    /** The argument for {@code ip link set DEVICE netns}. */
     String argument() {
         return name.orElseGet(() -> Long.toString(ProcessHandle.current().pid()));
     }
 
-    /** Processes whose network this is, the agent excepted. */
+    /** The processes in this namespace, except the agent. */
     public List<ProcessHandle> processes() throws HostException {
         String link;
         try {
@@ -110,7 +109,7 @@ public record Namespace(Optional<String> name) {
         }
     }
 
-    /** Runs {@code work} in this namespace, on a thread of its own that ends with it; sockets opened there stay there. */
+    /** Runs {@code work} on a temporary thread in this namespace. Sockets that it opens stay in the namespace. */
     public <T> T call(Callable<T> work, Call call) throws HostException {
         FutureTask<T> task = new FutureTask<>(() -> {
             enter();
@@ -120,7 +119,7 @@ public record Namespace(Optional<String> name) {
         thread.setDaemon(true);
         thread.start();
         try {
-            // the work, if it can, says itself what it had no more time for
+            // The margin lets the work report its own, more specific timeout.
             return task.get(call.left().toMillis() + 200, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

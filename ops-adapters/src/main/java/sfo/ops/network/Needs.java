@@ -15,13 +15,13 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 
-/** What the network adapters need of a host. */
+/** Checks the prerequisites of the network adapters. */
 final class Needs {
     private static final Map<Integer, String> CAPABILITIES =
             new TreeMap<>(Map.of(12, "CAP_NET_ADMIN", 13, "CAP_NET_RAW", 21, "CAP_SYS_ADMIN"));
 
     private final Exec exec;
-    /** Found once: a kernel that has it keeps it. */
+    /** Cached once the kernel is known to support macvlan. */
     private volatile boolean macvlan;
 
     Needs(Exec exec) {
@@ -55,7 +55,7 @@ final class Needs {
         return lacks;
     }
 
-    /** A macvlan on loopback is always refused, but by other words where the kernel has no macvlan. */
+    /** Creating a macvlan on loopback always fails, but the error shows whether the kernel supports macvlan. */
     private void macvlan(List<Lack> lacks) {
         try {
             Exec.Output output = exec.run(

@@ -14,7 +14,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.plan.Resource;
 
-/** Everything of this package for one host. Closing it ends what it still announces; what is served stays. */
+/** The network adapters and probes of one host. Closing stops the announcements and leaves the interfaces up. */
 public final class Network implements AutoCloseable {
     private final Namespace host;
     private final Ip ip;
@@ -28,7 +28,7 @@ public final class Network implements AutoCloseable {
     private final OpenInterfaceAdapter open;
     private final Connections connections = new Connections();
 
-    /** @param host where the appliance's NICs are: {@link Namespace#OWN}, but for tests */
+    /** @param host the namespace of the appliance's NICs; {@link Namespace#OWN} except in tests */
     public Network(Exec exec, Namespace host) {
         this.host = host;
         this.ip = new Ip(exec);
@@ -39,7 +39,7 @@ public final class Network implements AutoCloseable {
         this.open = new OpenInterfaceAdapter(ip, announcer, hostLink, needs);
     }
 
-    /** Of group host, free address, the closed interface, its lease, the raised one and the open one; to be called once. */
+    /** Creates the adapters. Call it only once. */
     public List<Adapter<? extends Resource>> adapters() {
         FreeAddressAdapter free = new FreeAddressAdapter(ip, host, needs);
         return List.of(
@@ -51,7 +51,7 @@ public final class Network implements AutoCloseable {
                 open);
     }
 
-    /** What all of it lacks on this host. */
+    /** The missing prerequisites of the network adapters. */
     public List<Lack> lacks() {
         return needs.lacks();
     }

@@ -10,9 +10,9 @@ import sfo.ops.api.HostException;
 import sfo.protocol.control.Views.NicView;
 import sfo.protocol.model.Cidr;
 
-/** The host's NICs, and what speaks against each as a spare one. */
+/** Lists the host's NICs, and decides whether each can be a spare NIC. */
 final class Nics {
-    /** A device that only pairs with or stands on another one does not take it away from it. */
+    /** Kinds whose parent link is only a peer, and so does not count as being in use. */
     private static final Set<String> PAIRS = Set.of("veth");
 
     private final Ip ip;
@@ -38,12 +38,12 @@ final class Nics {
                 .toList();
     }
 
-    /** Why {@code device} can't be moved into a group host; empty if it can. */
+    /** Why {@code device} cannot be moved into a group's namespace; empty if it can. */
     Optional<String> whyNotSpare(Ip.Link device, Call call) throws HostException {
         return look(call).use(device);
     }
 
-    /** The device of the host. @throws HostException that names those that are there, if it is not */
+    /** @throws HostException with the available NICs, if the device does not exist */
     static Ip.Link named(String device, List<Ip.Link> links, String slot) throws HostException {
         for (Ip.Link link : links) {
             if (link.name().equals(device)) {
@@ -71,13 +71,13 @@ final class Nics {
                 if (group.isSound()) {
                     throw e;
                 }
-                // that group was taken away meanwhile
+                // The group's namespace was removed meanwhile.
             }
         }
         return new Survey(Ip.links(answers.get(0)), answers.get(1), groups);
     }
 
-    /** @param groups macvlans in group hosts, which would be lost with the device below them */
+    /** @param groups the macvlans in groups' namespaces, which depend on their parent devices */
     private record Survey(List<Ip.Link> links, JsonNode routes, List<Ip.Link> groups) {
         Optional<String> use(Ip.Link link) {
             if (!link.ethernet()) {

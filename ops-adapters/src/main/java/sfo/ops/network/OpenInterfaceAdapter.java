@@ -22,7 +22,10 @@ import sfo.protocol.model.Mac;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.OpenInterface;
 
-/** Announced, then given its routes, with which clients are served; after that nothing fails it. Their old connections are reset. */
+/**
+ * Announces the addresses, adds the routes and resets clients' old connections. Clients are served as soon as the
+ * routes exist, so no later error fails the step.
+ */
 final class OpenInterfaceAdapter implements Adapter<OpenInterface> {
     private static final Logger LOG = LoggerFactory.getLogger(OpenInterfaceAdapter.class);
     private static final String STATE = "state";
@@ -96,7 +99,7 @@ final class OpenInterfaceAdapter implements Adapter<OpenInterface> {
             announcer.announce(group, slot, new Mac(link.mac()).octets(), addresses, call);
             ip.act(group, Routes.lines(definition), call);
         } catch (HostException e) {
-            // not left so until the roll-back comes to it
+            // Take the interface down now, instead of waiting for the rollback.
             announcer.stop(group, slot);
             try {
                 RaisedInterfaceAdapter.lower(ip, group, slot, Call.of(call.tag(), Duration.ofSeconds(5)));
@@ -156,7 +159,7 @@ final class OpenInterfaceAdapter implements Adapter<OpenInterface> {
         hostLink.remove(resource.group(), slot, call);
     }
 
-    /** Speaks for its addresses, which a former agent did until it ended, and adds or repairs the host link. */
+    /** Resumes the announcements after an agent restart, and adds or repairs the host link. */
     @Override
     public void keep(OpenInterface resource, Call call) throws HostException {
         Namespace group = Namespace.of(resource.group());

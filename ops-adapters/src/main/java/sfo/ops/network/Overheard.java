@@ -12,10 +12,10 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 
 /**
- * What silent appliances send by themselves: one that hears nothing of this one may serve its clients all the same. It gives
- * itself away, since its agent and its mirrors keep trying to reach this appliance: by IP while its kernel remembers where
- * that is, then by ARP. IPv4 only. For each address a thread waits in the kernel, which wakes it for that sender alone, and
- * at most once a second.
+ * Detects a one-way partition, in which a peer answers no probe but may still serve clients. The peer's agent and
+ * mirrors keep trying to reach this appliance: by IP, and by ARP once their neighbour entry expires.
+ *
+ * <p>IPv4 only. One thread per address waits on a socket that filters for that sender, and wakes at most once a second.
  */
 final class Overheard implements AutoCloseable {
     private static final Duration OPEN = Duration.ofSeconds(5);
@@ -25,7 +25,9 @@ final class Overheard implements AutoCloseable {
     private final Map<InetAddress, Listener> listeners = new ConcurrentHashMap<>();
     private volatile boolean closed;
 
-    /** From now on, until it is over or some seconds longer; nothing changes if it is listened for already. */
+    /**
+     * Listens until a few seconds after {@code over} returns true. Does nothing if the address already has a listener.
+     */
     synchronized void listen(Namespace where, String device, InetAddress address, BooleanSupplier over) {
         if (address.getAddress().length == 4 && !listeners.containsKey(address)) {
             Listener listener = new Listener(where, device, address, over);
@@ -34,14 +36,14 @@ final class Overheard implements AutoCloseable {
         }
     }
 
-    /** How long ago the last of it came, give or take a second; empty if nothing did. */
+    /** The age of the last frame from the address, accurate to a second; empty if there was none. */
     Optional<Duration> since(InetAddress address) {
         return Optional.ofNullable(listeners.get(address))
                 .filter(listener -> listener.heard)
                 .map(listener -> Duration.ofNanos(System.nanoTime() - listener.at));
     }
 
-    /** Within seconds nobody listens any more. */
+    /** The listeners stop within a few seconds. */
     @Override
     public void close() {
         closed = true;
@@ -80,7 +82,7 @@ final class Overheard implements AutoCloseable {
                     }
                 }
             } catch (HostException | InterruptedException gone) {
-                // its NIC, for instance, of which the probes tell: the next look at that appliance begins anew
+                // Usually a NIC failure, which the probes report. The next probe starts a new listener.
             } finally {
                 listeners.remove(address, this);
             }
@@ -90,7 +92,7 @@ final class Overheard implements AutoCloseable {
             return closed || over.getAsBoolean();
         }
 
-        /** Whether anything was there. */
+        /** Returns whether any frame was received. */
         private boolean drain(RawSocket socket) throws HostException {
             boolean any = false;
             while (!isOver() && socket.receive().isPresent()) {

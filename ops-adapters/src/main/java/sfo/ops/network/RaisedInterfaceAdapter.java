@@ -26,8 +26,8 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.RaisedInterface;
 
 /**
- * Link up and the wire proved by the gateway, without a route: its ARP goes out as a raw frame, and no client gets an
- * answer before {@link OpenInterfaceAdapter} gives the interface its routes.
+ * Brings the interface up without routes, and verifies the link with a raw ARP request to the gateway. Clients get no
+ * replies until {@link OpenInterfaceAdapter} adds the routes.
  */
 final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
     private static final Logger LOG = LoggerFactory.getLogger(RaisedInterfaceAdapter.class);
@@ -76,7 +76,7 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
         Namespace group = Namespace.of(resource.group()).needed();
         Ip.Link link = closed(ip, group, definition.slot(), call);
         if (link.up()) {
-            return; // it may serve already
+            return; // It may already be serving clients.
         }
         try {
             raise(ip, group, definition, resource.appliance(), link, call);
@@ -98,34 +98,34 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
         }
     }
 
-    /** The interface that its own step made. */
+    /** The device that {@link ClosedInterfaceAdapter} created. */
     static Ip.Link closed(Ip ip, Namespace group, String slot, Call call) throws HostException {
         return ip.link(group, slot, call)
                 .orElseThrow(() -> new HostException("interface " + slot + " does not exist in network namespace "
                         + group + "; the closed-interface step must create it first"));
     }
 
-    /** Link up. Its addresses bring no route with them. */
+    /** Brings the link up. This adds no prefix routes for the failover addresses. */
     static void raise(Ip ip, Namespace group, FailoverInterface definition, String appliance, Ip.Link link, Call call)
             throws HostException {
         String slot = definition.slot();
         List<String> lines = new ArrayList<>();
         if (definition.addresses().stream().anyMatch(Cidr::isV6)) {
-            // the kernel forgets it whenever the link goes down, and multicast listener reports are void without
+            // The kernel drops the link-local address when the link goes down, and MLD reports need it.
             byte[] mac = new Mac(link.mac()).octets();
             lines.add("addr replace " + Addresses.linkLocal(mac).getHostAddress() + "/64 dev " + slot + " nodad");
         }
         lines.add("link set dev " + slot + " up");
-        // should its agent die now, it speaks for nothing beside whoever serves then
+        // Answer no ARP yet: if this agent dies now, the interface must not compete with the next owner.
         Sysctls.write(group, slot, Sysctls.ANSWERS_NOBODY, call);
         ip.act(group, lines, call);
         if (ClosedInterfaceAdapter.nic(definition, appliance).use() == Nic.Use.SPARE) {
-            // hardware takes its time to find the wire, and IPv6 has no routes before
+            // A physical NIC needs time to gain carrier, and IPv6 has no routes until then.
             awaitCarrier(ip, group, slot, call);
         }
     }
 
-    /** Link down, if there is one: nothing of it comes before that. */
+    /** Takes the link down without inspecting it first. A missing device is not an error. */
     static void lower(Ip ip, Namespace group, String slot, Call call) throws HostException {
         try {
             if (group.isSound()) {
@@ -138,7 +138,7 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
         }
     }
 
-    /** The device once it has carrier, waited for at most five seconds; as it is then, if it never has. */
+    /** Waits up to five seconds for carrier, and returns the device's state either way. */
     static Ip.Link awaitCarrier(Ip ip, Namespace where, String device, Call call) throws HostException {
         long end = System.nanoTime()
                 + Math.min(TimeUnit.SECONDS.toNanos(5), call.left().toNanos() / 2);
@@ -204,7 +204,7 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
         LOG.warn("{} on {}; only clients on its own network can reach {}", silent, link.name(), resource.group());
     }
 
-    /** Without a gateway: somebody whom this host knows to be there; returns whether one answered. */
+    /** Verifies the link with hosts from the neighbour table. Returns whether one answered. */
     private boolean proveByNeighbours(RaisedInterface resource, Namespace group, Ip.Link link, Call call)
             throws HostException {
         FailoverInterface definition = resource.definition();

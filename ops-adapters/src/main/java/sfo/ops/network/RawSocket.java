@@ -22,7 +22,7 @@ public final class RawSocket implements AutoCloseable {
     static final int ETH_P_ARP = 0x0806;
     static final int ETH_P_IPV6 = 0x86dd;
 
-    /** The kernel makes whoever closes a packet socket wait until no CPU uses it, tens of milliseconds: not for a step. */
+    /** Closing a packet socket blocks in the kernel for tens of milliseconds, which must not delay a step. */
     private static final ExecutorService CLOSER = Executors.newSingleThreadExecutor(work -> {
         Thread thread = new Thread(work, "socket-closer");
         thread.setDaemon(true);
@@ -78,7 +78,7 @@ public final class RawSocket implements AutoCloseable {
                 call);
     }
 
-    /** Frames of one type, IPv4 or ARP, that come in from that IPv4 address: that one came, not what it holds. */
+    /** Signals incoming IPv4 or ARP frames from one IPv4 address. Each frame is truncated to one byte. */
     static RawSocket from(Namespace where, String device, int type, InetAddress sender, Call call)
             throws HostException {
         return where.call(
@@ -169,7 +169,7 @@ public final class RawSocket implements AutoCloseable {
         send(frame, new byte[0]);
     }
 
-    /** As {@link #send(byte[])}; what a full queue, or a lease that has run out, does not let pass is as lost as on the wire. */
+    /** Like {@link #send(byte[])}, but treats a full queue or an expired lease as ordinary packet loss. */
     void trySend(byte[] frame) throws HostException {
         boolean unused = passes(frame, new byte[0]);
     }
@@ -209,7 +209,7 @@ public final class RawSocket implements AutoCloseable {
         }
     }
 
-    /** What has come in, if anything; does not wait. */
+    /** The next packet, if any. Does not block. */
     public Optional<byte[]> receive() throws HostException {
         try {
             int length = Libc.recv(fd, buffer, new NativeLong(buffer.length), Libc.MSG_DONTWAIT)
@@ -223,7 +223,7 @@ public final class RawSocket implements AutoCloseable {
         }
     }
 
-    /** Waits until one of them has something, or the time is over. */
+    /** Waits until a socket is readable or the timeout expires. */
     public static void await(List<RawSocket> sockets, long millis) throws HostException {
         ByteBuffer fds = ByteBuffer.allocate(8 * sockets.size()).order(ByteOrder.nativeOrder());
         for (RawSocket socket : sockets) {
@@ -272,7 +272,7 @@ public final class RawSocket implements AutoCloseable {
                 .array();
     }
 
-    /** What a classic BPF program lets in, so that busy NICs do not wake us. */
+    /** Attaches a classic BPF filter, so that unrelated traffic does not wake the reader. */
     private static void filter(int socket, int[][] program) {
         Memory code = new Memory(8L * program.length);
         for (int i = 0; i < program.length; i++) {

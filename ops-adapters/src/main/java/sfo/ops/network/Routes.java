@@ -13,8 +13,8 @@ import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.Route;
 
 /**
- * The routes of a failover interface, as lines for {@code ip -batch}. With two interfaces, answers leave by the one that
- * was asked: each slot but the first has a table of its own for packets from its addresses.
+ * The routes of a failover interface, as lines for {@code ip -batch}. Each slot after the first has its own routing
+ * table, selected by source address, so that replies leave through the interface that received the request.
  */
 final class Routes {
     private Routes() {}
@@ -23,7 +23,7 @@ final class Routes {
         String slot = definition.slot();
         int number = number(slot);
         List<String> ways = new ArrayList<>();
-        // first: routers are found by them
+        // Prefix routes come first, because the gateways are reached through them.
         for (Cidr address : definition.addresses()) {
             if (Addresses.hasNetwork(address)) {
                 String near = address.isV6() ? "" : " scope link src " + address.host();
@@ -62,7 +62,7 @@ final class Routes {
         }
     }
 
-    /** Takes away the rules of a slot; its routes go with its link. */
+    /** Deletes a slot's rules. Its routes disappear with the link. */
     static void deleteRules(Ip ip, Namespace group, FailoverInterface definition, Call call) throws HostException {
         int number = number(definition.slot());
         for (InetAddress gateway : number == 0 ? List.<InetAddress>of() : definition.gateways()) {
@@ -74,7 +74,7 @@ final class Routes {
         }
     }
 
-    /** A line of a batch says nothing of its family, and rules need to be told. */
+    /** The option for {@code ip rule}, which cannot infer the address family from a batch line. */
     private static String family(InetAddress address) {
         return address.getAddress().length == 4 ? "-4" : "-6";
     }

@@ -13,7 +13,7 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.ClosedInterface;
 import sfo.protocol.plan.Resource.FreeAddress;
 
-/** A NIC that itself moves into the group host, and back with its former name, MAC, addresses, settings and state. */
+/** Moves a whole NIC into the group's namespace, and later restores its name, MAC, addresses, settings and state. */
 final class SpareNic {
     private static final String ON_HOST = "host";
     private static final String SETTING = "setting ";
@@ -89,7 +89,7 @@ final class SpareNic {
 
     void revert(ClosedInterface resource, String device, Facts before, Call call) throws HostException {
         if (!before.get(ClosedInterfaceAdapter.PLACE).equals(ON_HOST)) {
-            // it was in the group host before, or nowhere: what is there of it goes down, and stays
+            // The NIC was not on the host before this step, so leave it in place and only restore its down state.
             Optional<Ip.Link> moved = inGroupHost(resource, device, call);
             if (moved.isPresent() && !before.get(ClosedInterfaceAdapter.STATE).equals("up")) {
                 ip.act(
@@ -140,7 +140,7 @@ final class SpareNic {
         ip.act(host, lines, call);
     }
 
-    /** By its slot, or by its own name where a move was cut off before it was renamed. */
+    /** Finds the NIC by its slot name, or by its original name if the move was interrupted before the rename. */
     private Optional<Ip.Link> inGroupHost(ClosedInterface resource, String device, Call call) throws HostException {
         Namespace group = Namespace.of(resource.group());
         if (!group.isSound()) {

@@ -14,7 +14,7 @@ import sfo.ops.api.HostException;
 final class Sysctls {
     private static final Path FOLDER = Path.of("/proc/sys/net");
 
-    /** Nothing is sent or configured by the kernel alone; no answer for addresses of other interfaces (ARP flux). */
+    /** Disables autoconfiguration, unsolicited packets, and ARP replies for other interfaces' addresses (ARP flux). */
     private static final Map<String, String> QUIET = Map.of(
             "ipv4/arp_ignore", "1",
             "ipv4/arp_announce", "2",
@@ -38,7 +38,7 @@ final class Sysctls {
         return all;
     }
 
-    /** Those of {@code quiet} as they are. */
+    /** The current values of the settings that {@code quiet} changes. */
     static Map<String, String> read(Namespace where, String device, Call call) throws HostException {
         return where.call(
                 () -> {
@@ -57,7 +57,7 @@ final class Sysctls {
                 call);
     }
 
-    /** Writes those that this kernel has: without IPv6 there is nothing to silence. */
+    /** Skips the settings that this kernel lacks, such as those of a disabled IPv6. */
     static void write(Namespace where, String device, Map<String, String> values, Call call) throws HostException {
         where.call(
                 () -> {

@@ -17,8 +17,8 @@ import sfo.ops.api.LifeProbe;
 import sfo.protocol.model.Cidr;
 
 /**
- * Signs of life by ARP or neighbour discovery (for addresses on the NIC's own network) and by ICMP echo, three times over
- * 300 ms, all addresses at once. It ends early when all have answered.
+ * Probes all addresses in parallel, three times over 300 ms, and ends early when all have answered. It uses ICMP echo,
+ * and also ARP or neighbour discovery for on-link addresses.
  */
 final class WireProbe implements LifeProbe {
     private final Ip ip;
@@ -31,7 +31,7 @@ final class WireProbe implements LifeProbe {
         this.overheard = overheard;
     }
 
-    /** @param near whether it is asked for by ARP or neighbour discovery: no router is between */
+    /** @param near whether the address is on-link, so that ARP or neighbour discovery applies */
     private record Way(Optional<Ip.Link> device, boolean near, boolean own) {
         boolean usable() {
             return device.isPresent() && !own;
@@ -77,7 +77,7 @@ final class WireProbe implements LifeProbe {
 
     private static final Way NONE = new Way(Optional.empty(), false, false);
 
-    /** By one process: two would take a good part of the time in which an answer may come. */
+    /** Looks up all routes with one process, because a second would use much of the probe's time. */
     private Map<InetAddress, Way> ways(List<InetAddress> addresses, Optional<String> device, Call call)
             throws HostException {
         List<String> questions = new ArrayList<>(List.of("addr show"));
@@ -135,7 +135,7 @@ final class WireProbe implements LifeProbe {
                     overheard.since(address),
                     asked + nic.name() + ": " + String.join(", ", heard));
         }
-        // what could not be asked proves no more than a NIC without carrier
+        // A probe that could not be sent proves nothing, so report it like a missing carrier.
         return new Finding(
                 address,
                 name,

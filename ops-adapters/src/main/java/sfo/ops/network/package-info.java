@@ -1,14 +1,14 @@
 /**
- * The network of a group: its own namespace (the group host), the failover interface in it, and what is seen on the wire.
- * Everything is done by {@code ip -j} and {@code ip -batch}, and by packet sockets (JNA).
+ * A group's network namespace, its failover interfaces, and network probes. It uses {@code ip -j}, {@code ip -batch}
+ * and packet sockets (JNA).
  *
- * <p>JNA unpacks a native library into {@code java.io.tmpdir}, which fails where that is mounted noexec. Before anything
- * of this package is used, main sets {@code jna.tmpdir} to a folder of the agent's own that allows execution; or it ships
- * {@code libjnidispatch.so} and sets {@code jna.boot.library.path} to its folder and {@code jna.nounpack} to {@code true}.
- * {@link sfo.ops.network.Network#lacks} says so if it can't be loaded.
+ * <p>JNA unpacks a native library into {@code java.io.tmpdir}, which fails on a noexec mount. Before this package is
+ * used, the main class must either set {@code jna.tmpdir} to a directory that allows execution, or provide {@code
+ * libjnidispatch.so} in {@code jna.boot.library.path} and set {@code jna.nounpack}. {@link
+ * sfo.ops.network.Network#lacks} reports a failure to load it.
  *
- * <p>Namespaces are named (below {@code /var/run/netns}), so the agent must share the host's mount namespace: no
- * {@code PrivateMounts}, {@code PrivateTmp} or {@code ProtectSystem} in its unit.
+ * <p>Namespaces are named (below {@code /var/run/netns}), so the agent must share the host's mount namespace: its unit
+ * must not use {@code PrivateMounts}, {@code PrivateTmp} or {@code ProtectSystem}.
  */
 @NullMarked
 package sfo.ops.network;

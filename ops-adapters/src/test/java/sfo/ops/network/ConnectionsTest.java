@@ -12,13 +12,13 @@ class ConnectionsTest {
     private static final String LISTEN = "   0: 00000000:01BD 00000000:0000 0A 00000000:00000000 00:00000000 00000000";
 
     @Test
-    void acceptedConnectionsOfThisEndianAreNamed() {
+    void parsesAcceptedConnectionsInNativeByteOrder() {
         String open = "   1: 64004D0A:01BD 0D004D0A:9C40 01 00000000:00000000 02:00000000 00000000";
         assertThat(Connections.parse(List.of(HEAD, LISTEN, open))).containsExactly("10.77.0.13:40000 10.77.0.100:445");
     }
 
     @Test
-    void outgoingOnesLoopbackAndOthersStatesAreNot() {
+    void omitsOutgoingLoopbackAndClosingConnections() {
         String outgoing = "   1: 64004D0A:9C40 0D004D0A:01BD 01 00000000:00000000";
         String loopback = "   2: 0100007F:01BD 0100007F:9C40 01 00000000:00000000";
         String waiting = "   3: 64004D0A:01BD 0D004D0A:9C41 06 00000000:00000000";
@@ -34,7 +34,7 @@ class ConnectionsTest {
     }
 
     @Test
-    void whatCameOrWentShowsInTheCounters() {
+    void readsTheAcceptedAndEstablishedCounters() {
         assertThat(Connections.counters(List.of(
                         "Ip: Forwarding",
                         "Ip: 2",

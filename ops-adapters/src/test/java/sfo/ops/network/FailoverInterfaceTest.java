@@ -26,7 +26,7 @@ import sfo.protocol.plan.Resource.OpenInterface;
 import sfo.protocol.plan.Resource.RaisedInterface;
 import sfo.testing.HostTest;
 
-/** What the wire sees of a failover interface that is made, opened, and taken away. */
+/** Checks the traffic of a failover interface while it is created, opened and removed. */
 @Timeout(60)
 @ResourceLock("lan")
 @HostTest
@@ -82,7 +82,7 @@ class FailoverInterfaceTest {
     }
 
     @Test
-    void notOneFrameBeforeOpenNorAfterItIsTakenAway() throws Exception {
+    void sendsNoFrameBeforeOpeningOrAfterRemoval() throws Exception {
         String host = lan.dump("a");
         Lan.Capture capture = lan.capture("a", 0);
         GroupHost group = new GroupHost(Lan.A);
@@ -146,7 +146,7 @@ class FailoverInterfaceTest {
     }
 
     @Test
-    void halfDoneAndForeignChangesAreMended() throws Exception {
+    void repairsPartialAndExternalChanges() throws Exception {
         ClosedInterface closed = closed(Lan.usual());
         apply(new GroupHost(Lan.A));
         lan.ip.act(
@@ -241,7 +241,7 @@ class FailoverInterfaceTest {
         assertThat(inspect(raised(definition)).get("state")).isEqualTo("down");
     }
 
-    /** Else a failover that fails after that could lose what they wrote. */
+    /** Otherwise a failover that rolls back could lose acknowledged writes. */
     @Test
     void noClientIsAnsweredBeforeItOpens() throws Exception {
         FailoverInterface definition = Lan.usual();
@@ -264,7 +264,7 @@ class FailoverInterfaceTest {
         apply(open(definition));
         assertThat(clientReaches(Lan.V4)).isTrue();
         assertThat(clientReaches(Lan.V6)).isTrue();
-        // of one that serves nothing is asked: its gateway may be away
+        // An open interface is not verified again, because its gateway may be down.
         lan.ip.act(Lan.CLIENT, List.of("addr del " + Lan.GATEWAY + " dev eth0"), Lan.call());
         apply(raised(definition));
         assertThat(clientReaches(Lan.V4)).isTrue();
@@ -275,7 +275,7 @@ class FailoverInterfaceTest {
     }
 
     @Test
-    void whatComesFirstIsNamed() {
+    void errorsNameTheMissingPrerequisite() {
         assertThatThrownBy(() -> apply(closed(Lan.usual())))
                 .hasMessageContaining("namespace " + HOST + " does not exist");
         assertThatThrownBy(() -> apply(open(Lan.usual())))

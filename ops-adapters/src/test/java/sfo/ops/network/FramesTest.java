@@ -70,7 +70,7 @@ class FramesTest {
     }
 
     @Test
-    void otherAndShortFramesNameNobody() {
+    void unrelatedAndTruncatedFramesHaveNoOwner() {
         assertThat(Frames.owner(new byte[10])).isEqualTo(Optional.empty());
         assertThat(Frames.owner(new byte[80])).isEmpty();
         assertThat(Frames.owner(Frames.question(MAC, Lan.address("::"), V6))).isEmpty();

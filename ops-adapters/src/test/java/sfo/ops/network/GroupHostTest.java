@@ -40,7 +40,7 @@ class GroupHostTest {
     }
 
     @Test
-    void oneThatWasThereBeforeStays() throws Exception {
+    void revertKeepsAnExistingNamespace() throws Exception {
         adapter.apply(GROUP, Lan.call());
         Facts before = adapter.inspect(GROUP, Lan.call());
         adapter.revert(GROUP, before, Lan.call());
@@ -48,7 +48,7 @@ class GroupHostTest {
     }
 
     @Test
-    void oneThatWasBrokenBeforeIsTakenAway() throws Exception {
+    void revertRemovesANamespaceThatWasBroken() throws Exception {
         Files.createFile(HOST.path());
         Facts before = adapter.inspect(GROUP, Lan.call());
         adapter.apply(GROUP, Lan.call());
@@ -57,7 +57,7 @@ class GroupHostTest {
     }
 
     @Test
-    void processesInItAreEndedAndNoOthers() throws Exception {
+    void revertEndsOnlyTheNamespacesProcesses() throws Exception {
         adapter.apply(GROUP, Lan.call());
         Process inside = new ProcessBuilder("ip", "netns", "exec", HOST.toString(), "sleep", "60").start();
         Process outside = new ProcessBuilder("sleep", "60").start();
@@ -76,7 +76,7 @@ class GroupHostTest {
     }
 
     @Test
-    void aLookForWhatIsLackingLeavesNothing() {
+    void thePrerequisiteCheckLeavesNoDevice() {
         assertThat(adapter.lacks()).isEmpty();
         assertThat(Path.of("/sys/class/net/sfo-probe")).doesNotExist();
     }

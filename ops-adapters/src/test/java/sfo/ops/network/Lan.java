@@ -24,9 +24,8 @@ import sfo.protocol.model.Nic;
 import sfo.protocol.plan.Resource;
 
 /**
- * A switch, two appliances (eth0 in use, eth1 spare), a gateway and a client, each in a network namespace. The group of
- * an appliance has its
- * namespace's name: in one kernel two group hosts of one name would collide.
+ * A switch, two appliances (eth0 in use, eth1 spare), a gateway and a client, each in a network namespace. Each
+ * appliance's group has a different name, because all group namespaces share one kernel here.
  */
 public final class Lan implements AutoCloseable {
     private static final String RUN = "nw";
@@ -67,7 +66,7 @@ public final class Lan implements AutoCloseable {
         plug("c", 0, "10.77.0.13/24", "fd77::13/64", GATEWAY.toString(), GATEWAY6.toString());
     }
 
-    /** Of a namespace of this run, and of the group whose group host is on that appliance. */
+    /** A namespace name that is unique to this run. An appliance's group has the same name. */
     static String name(String of) {
         return ThisRun.name(RUN, of);
     }
@@ -104,7 +103,7 @@ public final class Lan implements AutoCloseable {
         return of(java.util.Objects.requireNonNull(adapters.get(appliance)), resource);
     }
 
-    /** Of another agent on appliance a, which has these commands; the one before it ends. */
+    /** An adapter of a new agent on appliance a that uses {@code commands}. Closes the previous such agent. */
     <R extends Resource> Adapter<R> adapter(Exec commands, R resource) {
         another.close();
         another = new Network(commands, Namespace.named(A));
@@ -156,7 +155,9 @@ public final class Lan implements AutoCloseable {
         return Cidr.literal("address", text);
     }
 
-    /** What {@code ip} itself says of an appliance, once the kernel's own address checks are over; and of its group host. */
+    /**
+     * The output of {@code ip} for an appliance and its group's namespace, after duplicate address detection has ended.
+     */
     String dump(String appliance) {
         return org.awaitility.Awaitility.await()
                 .atMost(Duration.ofSeconds(10))
@@ -203,7 +204,7 @@ public final class Lan implements AutoCloseable {
             }
         }
 
-        /** Frames that come from the failover MAC, or say that an address of the group is at their sender. */
+        /** The frames that come from the failover MAC, or claim one of the group's addresses. */
         List<String> betraying(String mac, String... addresses) {
             assertThat(ended || thread.isAlive()).as("the capture is running").isTrue();
             byte[] source = new Mac(mac).octets();

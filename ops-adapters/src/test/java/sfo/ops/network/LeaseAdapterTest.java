@@ -28,7 +28,7 @@ import sfo.protocol.plan.Resource.IsolationLease;
 import sfo.protocol.plan.Resource.OpenInterface;
 import sfo.testing.HostTest;
 
-/** What passes a failover interface that has a lease, as the wire and the group host see it; the link is up throughout. */
+/** Checks which frames pass a failover interface with a lease, in both directions. The link stays up throughout. */
 @Timeout(120)
 @ResourceLock("lan")
 @HostTest
@@ -129,7 +129,10 @@ class LeaseAdapterTest {
                 .array();
     }
 
-    /** One frame of each protocol both ways; returns when the client's are on the wire of the appliance. */
+    /**
+     * Sends one frame of each protocol in each direction, and waits until the client's have reached the appliance's
+     * port.
+     */
     private void send(int number) throws HostException {
         for (int protocol : PROTOCOLS) {
             fromHost.trySend(frame(Lan.MAC, CLIENTS_MAC, protocol, number));
@@ -142,7 +145,7 @@ class LeaseAdapterTest {
                         == PROTOCOLS.size());
     }
 
-    /** Of the frames that come from that MAC, in their order. */
+    /** The sequence numbers of the frames from that MAC, in order. */
     private static List<Integer> numbers(List<byte[]> frames, String from) {
         byte[] source = new Mac(from).octets();
         return frames.stream()
@@ -160,7 +163,7 @@ class LeaseAdapterTest {
     }
 
     @Test
-    void framesOfAnyProtocolPassBothWaysWhileItIsRenewedAndAtNoOtherTime() throws Exception {
+    void framesPassOnlyWhileTheLeaseIsValid() throws Exception {
         send(0);
         assertThat(clientReaches(Lan.V4)).isFalse();
         passFor(MINUTE);
@@ -173,7 +176,7 @@ class LeaseAdapterTest {
         passFor(MINUTE);
         send(3);
 
-        // in their order: what was sent before would have come before
+        // Frames arrive in order, so the missing earlier ones were dropped.
         Awaitility.await()
                 .untilAsserted(() -> assertThat(numbers(wire.frames, Lan.MAC)).containsExactly(1, 1, 1, 3, 3, 3));
         for (RawSocket socket : inHost) {
@@ -184,7 +187,7 @@ class LeaseAdapterTest {
     }
 
     @Test
-    void anInterfaceOpensAlsoWhileNothingPassesAndIsAnnouncedWhenItDoes() throws Exception {
+    void opensWithoutAValidLeaseAndAnnouncesAfterRenewal() throws Exception {
         apply(new OpenInterface(Lan.A, Lan.usual(), "a", List.of()));
         assertThat(wire.frames).noneMatch(LeaseAdapterTest::announces);
         passFor(MINUTE);
@@ -198,7 +201,7 @@ class LeaseAdapterTest {
     }
 
     @Test
-    void itEndsByItselfWithNobodyLeftToEndItAndARenewalThatIsLateRevivesNothing() throws Exception {
+    void expiresWithoutTheAgentAndIgnoresALateRenewal() throws Exception {
         passFor(MINUTE);
         assertThat(clientReaches(Lan.V4)).isTrue();
         passFor(TimeUnit.MILLISECONDS.toNanos(1500));
@@ -210,7 +213,7 @@ class LeaseAdapterTest {
 
         passFor(MINUTE);
         assertThat(isOpen()).isTrue();
-        // the kernel was faster than whoever believes that it still runs
+        // Simulate an expiry that the agent has not noticed yet.
         nft("flush", "set", "netdev", "lease_fo0", "open");
         passFor(2 * MINUTE);
         assertThat(isOpen()).isFalse();
@@ -220,7 +223,7 @@ class LeaseAdapterTest {
     }
 
     @Test
-    void madeAgainWhileItRunsItRunsOn() throws Exception {
+    void reapplyingKeepsAValidLease() throws Exception {
         passFor(MINUTE);
         apply(LEASE);
         assertThat(holds()).isTrue();
@@ -228,7 +231,7 @@ class LeaseAdapterTest {
     }
 
     @Test
-    void whatIsBrokenIsSeenAndMended() throws Exception {
+    void detectsAndRepairsAMissingChain() throws Exception {
         assertThat(holds()).isTrue();
         for (String way : List.of("in", "out")) {
             nft("delete", "chain", "netdev", "lease_fo0", way);
@@ -240,7 +243,7 @@ class LeaseAdapterTest {
     }
 
     @Test
-    void itsRevertTakesItAwayAndNothingElse() throws Exception {
+    void revertRemovesOnlyTheLeasesTable() throws Exception {
         nft("add", "table", "inet", "another");
         passFor(MINUTE);
         revert(Facts.of("lease", "both ways"));

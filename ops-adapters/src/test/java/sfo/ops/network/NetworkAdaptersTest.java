@@ -16,7 +16,7 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 import sfo.testing.HostTest;
 
-/** The steps that give a group its network, each with those before it done. */
+/** Runs the adapter contract for each network step, with the preceding steps applied. */
 @Timeout(60)
 @ResourceLock("lan")
 @HostTest
@@ -26,7 +26,7 @@ class NetworkAdaptersTest {
     private static final Resource.GroupHost GROUP = new Resource.GroupHost(Lan.A);
     private static final Resource.ClosedInterface CLOSED = new Resource.ClosedInterface(Lan.A, Lan.usual(), "a");
 
-    /** Each test leaves it as it was. */
+    /** Shared by all tests, each of which restores it. */
     @SuppressWarnings("NullAway.Init")
     private static Lan lan;
 
@@ -86,7 +86,7 @@ class NetworkAdaptersTest {
             super(GROUP);
         }
 
-        /** It has a name, and no namespace yet. */
+        /** Creates the namespace's file without mounting a namespace on it. */
         @Override
         protected void halfApply() throws Exception {
             Files.createFile(HOST.path());

@@ -18,7 +18,7 @@ import sfo.protocol.plan.Resource.OpenInterface;
 import sfo.testing.HostTest;
 import sfo.testing.KernelSupport;
 
-/** A failover interface on what carries a host's networks besides plain NICs. */
+/** Failover interfaces on virtual devices such as VLANs and bonds. */
 @Timeout(60)
 @ResourceLock("lan")
 @HostTest

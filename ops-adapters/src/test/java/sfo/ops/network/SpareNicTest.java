@@ -52,7 +52,7 @@ class SpareNicTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"down", "up"})
-    void itMovesAndComesBackAsItWas(String state) throws Exception {
+    void revertRestoresTheNicOnTheHost(String state) throws Exception {
         lan.ip.act(APPLIANCE, List.of("link set eth1 " + state), Lan.call());
         String host = lan.dump("a");
         Facts before = closed.inspect(CLOSED, Lan.call());
@@ -100,7 +100,7 @@ class SpareNicTest {
         "link set eth1 up;route add 10.98.0.0/16 dev eth1,used by a route to 10.98.0.0/16",
         "link add link eth1 name fo9 netns HOST type macvlan,carries fo9 of a group"
     })
-    void oneInUseIsRefusedWithTheReason(String use, String reason) throws Exception {
+    void refusesANicThatIsInUse(String use, String reason) throws Exception {
         lan.ip.act(APPLIANCE, List.of(use.replace("HOST", HOST.toString()).split(";", -1)), Lan.call());
         assertThatThrownBy(() -> closed.apply(CLOSED, Lan.call()))
                 .hasMessageContaining("cannot move NIC eth1")
@@ -122,7 +122,7 @@ class SpareNicTest {
     }
 
     @Test
-    void theSurveyNamesFreeOnes() throws Exception {
+    void theSurveyListsFreeNics() throws Exception {
         assertThat(lan.network("a").nics(Lan.call()))
                 .extracting(NicView::device, NicView::carrier, NicView::use)
                 .containsExactlyInAnyOrder(

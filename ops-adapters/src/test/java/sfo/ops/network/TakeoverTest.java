@@ -99,9 +99,9 @@ class TakeoverTest {
         assertThat(lan.network("b").connections("no-such-group")).isEmpty();
     }
 
-    /** More often than each opening is told. */
+    /** Expects more announcements than the initial burst contains. */
     @Test
-    void aHolderGoesOnSpeakingForItsAddress() throws Exception {
+    void theActiveApplianceKeepsAnnouncingItsAddress() throws Exception {
         byte[] announcement = Frames.announcement(new Mac(Lan.MAC).octets(), Lan.address(Lan.V4))[0];
         Lan.Capture capture = lan.capture("b", 0);
         open("b");
@@ -113,10 +113,9 @@ class TakeoverTest {
                         > 7);
     }
 
-    /** A frame of an appliance that hung, and went on before it let go. */
+    /** Simulates a frame from a former owner that has woken from a hang. */
     @Test
-    void aSwitchThatLearnsTheAddressAtAStaleOwnerLearnsItAnewThoughNobodyAsksAlsoFromAnAgentThatWasRestarted()
-            throws Exception {
+    void aRestartedAgentCorrectsAStaleSwitchEntry() throws Exception {
         open("b");
         lan.network("b").close();
         try (Network next = new Network(lan.exec, Namespace.named(Lan.B))) {
@@ -138,7 +137,7 @@ class TakeoverTest {
         return lan.exec.need(Lan.call(), argv, "");
     }
 
-    /** Without the reset a client hangs on: the one before proves something. */
+    /** The negative control for the reset test: without a reset, the client keeps waiting. */
     @Test
     void aConnectionThatIsNotNamedIsNotReset() throws Exception {
         open("a");
@@ -164,7 +163,7 @@ class TakeoverTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aClientsPingsGoToTheNewHolder(boolean sameMac) throws Exception {
+    void aClientsPingsReachTheNewActiveAppliance(boolean sameMac) throws Exception {
         FailoverInterface definition = sameMac ? Lan.usual() : Lan.withoutMac();
         open("a", definition);
         Process ping = new ProcessBuilder(
@@ -177,7 +176,7 @@ class TakeoverTest {
             OpenInterface open = new OpenInterface(Lan.B, definition, "b", List.of());
             apply("b", group);
             apply("b", closed);
-            // the wire of a is cut, but its port still has carrier: as with a host that hangs
+            // Simulate a hung host: a is disconnected, but its port keeps carrier.
             lan.ip.act(Lan.SWITCH, List.of("link set p0a nomaster"), Lan.call());
             assertThat(lan.adapter("b", FREE).inspect(FREE, Lan.call()).get(Lan.V4))
                     .isEqualTo("free");

@@ -26,7 +26,7 @@ import sfo.protocol.plan.Resource.GroupHost;
 import sfo.protocol.plan.Resource.OpenInterface;
 import sfo.testing.HostTest;
 
-/** What is asked on the wire: duplicate addresses, signs of life. */
+/** Tests the duplicate address check and the liveness probe on a real network. */
 @Timeout(60)
 @ResourceLock("lan")
 @HostTest
@@ -62,7 +62,7 @@ class WireTest {
     }
 
     @Test
-    void aFreeAddressIsAskedForWithTheNicsOwnMac() throws Exception {
+    void probesForDuplicatesWithTheNicsOwnMac() throws Exception {
         Lan.Capture capture = lan.capture("b", 0);
         apply("b", FREE);
         assertThat(capture.betraying(Lan.MAC, Lan.V4, Lan.V6)).isEmpty();
@@ -94,31 +94,31 @@ class WireTest {
     }
 
     @Test
-    void oneThatIsOpenElsewhereUnderTheSameMacIsInUse() throws Exception {
+    void detectsADuplicateThatUsesTheSameMac() throws Exception {
         open("a");
         assertThatThrownBy(() -> apply("b", FREE)).hasMessageContaining(Lan.MAC);
     }
 
     @Test
-    void onesOwnOpenInterfaceIsNoDuplicate() throws Exception {
+    void theLocalFailoverInterfaceIsNotADuplicate() throws Exception {
         open("b");
         apply("b", FREE);
     }
 
     @Test
-    void oneThatTheApplianceHasOutsideItsGroupHostIsInUse() throws Exception {
+    void anAddressOfTheHostItselfIsADuplicate() throws Exception {
         lan.ip.act(Namespace.named(Lan.B), List.of("addr add " + Lan.V4 + "/32 dev lo"), Lan.call());
         assertThatThrownBy(() -> apply("b", FREE)).hasMessageContaining("by this appliance itself, on lo");
     }
 
     @Test
-    void withoutCarrierNothingIsKnown() throws Exception {
+    void theDuplicateCheckFailsWithoutCarrier() throws Exception {
         lan.ip.act(Lan.SWITCH, List.of("link set p0b down"), Lan.call());
         assertThatThrownBy(() -> apply("b", FREE)).hasMessageContaining("eth0 has no carrier");
     }
 
     @Test
-    void lifeIsFoundOnBothFamiliesAndSilenceIsSaid() throws Exception {
+    void reportsRespondingAndSilentAddressesOfBothFamilies() throws Exception {
         LifeProbe probe = lan.network("b").probe();
         List<LifeProbe.Finding> found = probe.probe(
                 Stream.of("10.77.0.11", "fd77::11", "10.77.0.50", "fd77::50", "10.77.0.12", "192.0.2.1")
@@ -136,9 +136,9 @@ class WireTest {
         assertThat(found.get(5).detail()).isEqualTo("no route to this address");
     }
 
-    /** Of a and b, frames reach only b. */
+    /** Frames pass from a to b, but not from b to a. */
     @Test
-    void whoHearsNothingAndAsksLives() throws Exception {
+    void detectsAPeersTrafficInAOneWayPartition() throws Exception {
         String oneWay =
                 "add table bridge cut; add chain bridge cut f { type filter hook forward priority 0; }; add rule bridge cut f iifname p0b oifname p0a drop";
         in(Lan.SWITCH, "nft", oneWay);
@@ -195,7 +195,7 @@ class WireTest {
     }
 
     @Test
-    void whoIsBehindARouterIsAskedByEcho() throws Exception {
+    void probesARoutedAddressByIcmpEcho() throws Exception {
         lan.ip.act(Lan.CLIENT, List.of("addr add 192.0.2.1/32 dev lo"), Lan.call());
         lan.ip.act(Namespace.named(Lan.B), List.of("route add 192.0.2.0/24 via 10.77.0.1"), Lan.call());
         List<LifeProbe.Finding> found = lan.network("b")
