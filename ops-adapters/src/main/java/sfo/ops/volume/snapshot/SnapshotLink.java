@@ -24,21 +24,24 @@ import sfo.protocol.model.Target;
  * length of 0 marks it as complete, which the end of the connection alone would not prove.
  */
 final class SnapshotLink implements AutoCloseable {
-    /** Without a byte for so long, a connection is taken for dead: a disk may take its time to write out what it was sent. */
+    /** The idle timeout. It is long, because the replica's disk may be slow to flush what it has received. */
     private static final Duration SILENCE = Duration.ofSeconds(60);
 
     private static final int CONNECTS_MILLIS = 5_000;
     private static final int PIECE = 128 << 10;
-    /** No name of a snapshot begins so. */
+    /** The prefix of an error message. No snapshot name starts with it. */
     private static final String REFUSED = "!";
 
-    /** Before the name of the last snapshot that both sides have, where the replica has later ones: it answers when they are gone. */
+    /** Prefixes the last common snapshot, to make the replica delete its later ones and then reply. */
     static final String BACK_TO = "<";
 
-    /** Before the name of a snapshot of which only that is sent which follows on the replica's resume token. */
+    /** Prefixes the name of a snapshot whose stream continues from the replica's resume token. */
     static final String REST_OF = ">";
 
-    /** Before a replica's resume token, which stands before the names of its snapshots: who knows none takes it for an old one. */
+    /**
+     * Prefixes the resume token, which precedes the replica's snapshot names. A peer without resume support reads it as
+     * an old snapshot.
+     */
     static final String TOKEN = "~";
 
     private final Socket wire;
@@ -53,7 +56,7 @@ final class SnapshotLink implements AutoCloseable {
         this.out = new DataOutputStream(new BufferedOutputStream(secured.getOutputStream(), PIECE));
     }
 
-    /** To a replica. */
+    /** Connects to a replica. */
     static SnapshotLink to(Target target, SSLContext keys) throws IOException {
         Socket wire = new Socket();
         try {
@@ -65,7 +68,7 @@ final class SnapshotLink implements AutoCloseable {
         }
     }
 
-    /** From a primary. */
+    /** Secures a connection that was accepted from a primary. */
     static SnapshotLink from(Socket accepted, Supplier<SSLContext> keys) throws IOException {
         try {
             return secured(accepted, keys.get(), false);
@@ -92,12 +95,12 @@ final class SnapshotLink implements AutoCloseable {
         movedAt = System.nanoTime();
     }
 
-    /** Says why the other side is not heard any further. */
+    /** Sends the peer the reason for ending the exchange. */
     void refuse(String why) throws IOException {
         say(REFUSED + why.substring(0, Math.min(why.length(), 1000)));
     }
 
-    /** @throws HostException with the reason of the other side, if it refuses */
+    /** @throws HostException with the peer's reason, if it refuses */
     String hear() throws IOException, HostException {
         String words = in.readUTF();
         movedAt = System.nanoTime();
@@ -108,9 +111,9 @@ final class SnapshotLink implements AutoCloseable {
     }
 
     /**
-     * Sends all that the command writes.
+     * Sends the command's whole output.
      *
-     * @param limit bytes a second; 0: as many as go through
+     * @param limit in bytes per second; 0 for no limit
      */
     void send(Streaming from, LongSupplier limit) throws IOException, HostException {
         command = from;
@@ -130,7 +133,10 @@ final class SnapshotLink implements AutoCloseable {
         out.flush();
     }
 
-    /** Gives the command a whole stream, or throws: then it has to be killed before it takes what it has for one. */
+    /**
+     * Pipes a complete stream into the command. If this throws, kill the command before it accepts the truncated
+     * stream.
+     */
     void receive(Streaming into) throws IOException, HostException {
         command = into;
         for (int length = in.readInt(); length > 0; length = in.readInt()) {
@@ -141,14 +147,14 @@ final class SnapshotLink implements AutoCloseable {
             try {
                 into.input().write(piece);
             } catch (IOException ended) {
-                into.end(Call.within(SnapshotReceiver.COMMAND)); // it knows why
+                into.end(Call.within(SnapshotReceiver.COMMAND)); // Throws the command's own error.
                 throw ended;
             }
             movedAt = System.nanoTime();
         }
     }
 
-    /** Whoever waits for the other side, or for the command, gets an error. */
+    /** Enforces the idle timeout. Threads that wait for the peer or the command then get an error. */
     void closeIfSilent() {
         if (System.nanoTime() - movedAt > SILENCE.toNanos()) {
             close();
@@ -159,13 +165,13 @@ final class SnapshotLink implements AutoCloseable {
         return wire.isClosed();
     }
 
-    /** From any thread. The wire itself: TLS would wait to say goodbye. */
+    /** Thread-safe. Closes the TCP socket directly, because a TLS shutdown could block. */
     @Override
     public void close() {
         try {
             wire.close();
         } catch (IOException gone) {
-            // nothing is left to close
+            // Already closed.
         }
         Streaming running = command;
         if (running != null) {

@@ -50,7 +50,7 @@ import sfo.protocol.plan.Resource;
  */
 public final class SnapshotMirror implements Mirror, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotMirror.class);
-    /** What a replica that hears nothing waits beyond the time of the next snapshot. */
+    /** How long a replica waits for an overdue snapshot. */
     private static final Duration LATE = Duration.ofSeconds(10);
 
     private final Path data;
@@ -68,9 +68,9 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
     });
 
     /**
-     * @param data folder of durable records
-     * @param keys by which both sides know one another
-     * @param every how often what changed is sent
+     * @param data the directory of the durable records
+     * @param keys the TLS context for mutual authentication
+     * @param every the replication interval
      */
     public SnapshotMirror(Path data, StorageNetwork network, Supplier<SSLContext> keys, Duration every, Exec exec) {
         this(data, network, keys, every, exec, new Zfs(exec, List.of()));
@@ -86,7 +86,7 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
         var unused = watcher.scheduleWithFixedDelay(() -> sides.forEach(this::look), 1, 1, TimeUnit.SECONDS);
     }
 
-    /** By plugin, what each kind of volume needs here; nothing where there is none of it. */
+    /** The missing prerequisites of btrfs and ZFS volumes, by plugin. */
     public Map<String, List<Lack>> lacks() {
         return new TreeMap<>(Map.of(Volume.BTRFS_PLUGIN, Subvolume.lacks(), Volume.ZFS_PLUGIN, zfs.lacks(Map.of())));
     }
@@ -96,7 +96,7 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
                 group + "/" + volume, key -> new SnapshotReplica(new RecordFile(group, volume, data.resolve(group))));
     }
 
-    /** What the volume is here. */
+    /** The volume's local storage. */
     SnapshotStore of(String group, Volume volume) {
         Optional<String> dataset = volume.dataset();
         if (dataset.isPresent()) {
@@ -125,7 +125,7 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
             try {
                 changed = side.file.record().isPresent() && side.examine(patience());
             } catch (HostException | RuntimeException e) {
-                LOG.debug("Cannot inspect {}: {}", name, e.getMessage()); // the next look may
+                LOG.debug("Cannot inspect {}: {}", name, e.getMessage()); // The next poll tries again.
             }
         }
         if (sender != null) {
@@ -238,7 +238,8 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
         synchronized (side) {
             Optional<MirrorRecord> record = side.file.record();
             SnapshotStore here = of(group, volume);
-            // one that another member refused is tried again, perhaps elsewhere, or after somebody took its place
+            // A creation that another member refused can be retried, possibly with another backing, or after foreign
+            // storage has appeared at this one.
             Optional<MirrorRecord> refused = record.filter(SnapshotReplica::isNew);
             Optional<Volume> elsewhere = refused.map(MirrorRecord::volume)
                     .filter(was -> !was.common().equals(volume.common()));
@@ -261,7 +262,10 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
         }
     }
 
-    /** Also the place of one that another member refused is its own: nothing else tells whose a subvolume is. */
+    /**
+     * Rejects a backing that another volume's record names, even if that volume's creation was refused. Only the
+     * records show which volume owns a subvolume.
+     */
     private void refuseShared(String group, Volume volume) throws HostException {
         for (RecordFile file : RecordFile.all(data)) {
             String other = file.group + "/" + file.volume;
@@ -278,7 +282,10 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
         }
     }
 
-    /** It is on one: it only lacks the folders that every volume has; one that was there before may have others. */
+    /**
+     * The file system already exists, so this only creates the standard directories. An adopted subvolume is left as it
+     * is.
+     */
     @Override
     public void format(String group, Volume volume, Call call) throws HostException {
         try {
@@ -308,7 +315,7 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
         }
     }
 
-    // --- a replica
+    // --- Replica
 
     @Override
     public Target openTarget(String group, Volume volume, Claim claim, boolean equal, Call call) throws HostException {
@@ -365,7 +372,7 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
         tell(record.group() + "/" + record.volume().name());
     }
 
-    /** A snapshot that is under way is cut off. */
+    /** Aborts any transfer in progress. */
     void stopReceiving(SnapshotReplica side) {
         @Nullable SnapshotReceiver receiver;
         synchronized (side) {
@@ -377,11 +384,11 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
         }
     }
 
-    /** Nothing of it gets worse: what is whole stays so until more is. */
+    /** Nothing to record: the last complete snapshot stays valid during a transfer. */
     @Override
     public void targetBegins(String group, Volume volume, Claim claim, Target target, Call call) {}
 
-    /** Its receiver knows better. */
+    /** Nothing to record: the receiver records each snapshot as it arrives. */
     @Override
     public void targetSynced(String group, Volume volume, Claim claim, String link, Call call) {}
 
@@ -394,7 +401,7 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
         }
     }
 
-    // --- a primary
+    // --- Primary
 
     @Override
     public void connect(
@@ -445,7 +452,7 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
             this.side = side;
         }
 
-        /** The other side has all that was written before. */
+        /** The replica has all writes up to {@code when}. */
         void delivered(SnapshotSender by, Instant when) throws HostException {
             synchronized (side) {
                 if (side.sender != by) {
@@ -464,14 +471,14 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
                 if (!why.equals(side.trouble)) {
                     LOG.warn("{}: {}", name, why);
                 }
-                side.sender = null; // the next look records it
+                side.sender = null; // The next poll records the state.
                 side.trouble = why;
             }
             tell(name);
         }
     }
 
-    /** Whether the other side has everything now; nothing more is sent there. */
+    /** Sends the final snapshot and stops replication. Returns whether the replica has every write. */
     boolean finish(SnapshotReplica side, Call call) {
         @Nullable SnapshotSender sender;
         synchronized (side) {
@@ -519,7 +526,7 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
         listeners.add(listener);
     }
 
-    /** With the agent, nothing is sent any more; what is served is. */
+    /** Stops replication when the agent ends. The volumes stay in service. */
     @Override
     public void close() {
         watcher.shutdownNow();

@@ -35,7 +35,7 @@ final class SnapshotPrimary implements Adapter<PrimaryVolume> {
 
     @Override
     public List<Lack> lacks() {
-        return List.of(); // what each kind of volume needs is said by itself: SnapshotMirror.lacks
+        return List.of(); // See SnapshotMirror.lacks.
     }
 
     @Override
@@ -87,7 +87,10 @@ final class SnapshotPrimary implements Adapter<PrimaryVolume> {
         }
     }
 
-    /** Never with its last snapshot instead of what was served, unless that was a replica whose undo was cut off. */
+    /**
+     * Reopens a primary. Missing data is an error, and is not replaced by the last snapshot, unless the revert of a
+     * replica's promotion was interrupted.
+     */
     private static void goOn(SnapshotStore volume, MirrorRecord record, Call call) throws HostException {
         boolean undone =
                 record.prior().filter(was -> was.role() == Role.SECONDARY).isPresent();
@@ -100,16 +103,16 @@ final class SnapshotPrimary implements Adapter<PrimaryVolume> {
         volume.open(call);
     }
 
-    /** One that was primary here last goes on with what it has. */
+    /** Makes the volume writable. A former primary keeps its current data. */
     private static void make(SnapshotStore volume, MirrorRecord record, Call call) throws HostException {
         volume.endLeave(record.claim().tag(), call);
         if (record.role() == Role.SECONDARY) {
-            volume.leave(record.claim().tag(), call); // of a promotion that was cut off
+            volume.leave(record.claim().tag(), call); // Left by an interrupted promotion.
             volume.removeUnfinished(call);
         }
         if (SnapshotReplica.isNew(record)) {
             if (volume.isTaken(call)) {
-                volume.prepare(call); // which says what is there
+                volume.prepare(call); // Throws, and describes the foreign storage.
             }
         } else if (!volume.exists(call) && volume.last(call).isEmpty()) {
             throw new HostException(
@@ -156,7 +159,7 @@ final class SnapshotPrimary implements Adapter<PrimaryVolume> {
         }
     }
 
-    /** @param served whether clients may have written to it: then it is no longer what it was before its promotion */
+    /** @param served whether clients may have written, so that the state before the promotion no longer applies */
     private static void demote(SnapshotReplica side, boolean equal, boolean served, SnapshotStore volume, Call call)
             throws HostException {
         MirrorRecord record = side.file.need();

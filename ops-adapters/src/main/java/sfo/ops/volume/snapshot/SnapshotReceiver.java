@@ -20,14 +20,14 @@ import sfo.protocol.model.Target;
 /** Receives snapshots on a replica, one at a time, from the primary that knows the export's name. */
 final class SnapshotReceiver implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotReceiver.class);
-    /** For one command of the file system: a sync has to write whatever the kernel still has in memory, which may be much. */
+    /** The timeout of one file system command. A sync may have to write a large page cache. */
     static final Duration COMMAND = Duration.ofMinutes(30);
 
     private static final Duration PAUSE = Duration.ofMillis(200);
-    /** For the thread, once all that it waits for is cut off. */
+    /** How long to wait for the thread after its sockets are closed. */
     private static final Duration ENDS = Duration.ofSeconds(10);
 
-    /** Told when this side has everything up to then, before its primary is. */
+    /** Called when the replica has all writes up to {@code when}, before the primary gets the acknowledgement. */
     @FunctionalInterface
     interface Arrival {
         void upTo(SnapshotReceiver by, Instant when) throws HostException;
@@ -73,7 +73,7 @@ final class SnapshotReceiver implements AutoCloseable {
             } catch (IOException | RuntimeException e) {
                 if (!listening.isClosed()) {
                     LOG.info("A connection for {} closed: {}", target.export(), String.valueOf(e));
-                    LockSupport.parkNanos(PAUSE.toNanos()); // what fails at once may fail for long
+                    LockSupport.parkNanos(PAUSE.toNanos()); // Avoid a busy loop.
                 }
             } finally {
                 link = null;
@@ -114,7 +114,7 @@ final class SnapshotReceiver implements AutoCloseable {
                 VersionTransfer.receive(from, volume.versions(), SnapshotReceiver::call);
                 name = from.hear();
             }
-            // by its age: clocks differ
+            // The primary sends an age instead of a time, because the clocks may differ.
             Instant when = RecordStamps.now().minusMillis(Long.parseLong(from.hear()));
             if (!here.contains(name)) {
                 receive(from, name);
@@ -134,7 +134,10 @@ final class SnapshotReceiver implements AutoCloseable {
         }
     }
 
-    /** What came of one that fails here is not left: it may be all that the pool had room for. One that is cut off may go on. */
+    /**
+     * After a local failure, discards the partial snapshot, which may have filled the pool. After a broken connection,
+     * keeps the resume state.
+     */
     private void receive(SnapshotLink from, String name) throws IOException, HostException {
         volume.removeUnfinished(call());
         try {
@@ -159,12 +162,12 @@ final class SnapshotReceiver implements AutoCloseable {
         return Call.within(COMMAND);
     }
 
-    /** Whether its primary was heard since then, or sends something now. */
+    /** Whether the primary is connected, or was within {@code patience}. */
     boolean hears(Duration patience) {
         return link != null || System.nanoTime() - heardAt < patience.toNanos();
     }
 
-    /** Why the last snapshot did not come; empty if it did. */
+    /** Why the last transfer failed; empty if it succeeded. */
     String trouble() {
         return trouble;
     }
@@ -176,13 +179,13 @@ final class SnapshotReceiver implements AutoCloseable {
         }
     }
 
-    /** What still comes in is cut off, and counts for nothing. Not to be called with a monitor that {@link Arrival} needs. */
+    /** Aborts any transfer in progress. Do not call it while holding a monitor that {@link Arrival} needs. */
     @Override
     public void close() {
         try {
             listening.close();
         } catch (IOException gone) {
-            // it listens no more
+            // Already closed.
         }
         SnapshotLink now = link;
         if (now != null) {

@@ -36,10 +36,10 @@ final class SnapshotReplica {
     }
 
     /**
-     * Records a link that is no more.
+     * Records the loss of the replication link.
      *
-     * @param patience for the next snapshot
-     * @return whether anything is another than before
+     * @param patience how long to wait for the next snapshot
+     * @return whether the record changed
      */
     boolean examine(Duration patience) throws HostException {
         MirrorRecord record = file.need();
@@ -65,24 +65,24 @@ final class SnapshotReplica {
         return record.role() == Role.IDLE && record.sync() == Sync.NEW;
     }
 
-    /** What is written from now on is here alone. */
+    /** Records that the primary is standalone. */
     void alone(MirrorRecord record) throws HostException {
         Instant since = record.sync() == Sync.REPLICATING ? file.lastAlive(record) : record.since();
-        // the link keeps its name: whoever was its other end is told that it is no more
+        // Keep the link's name, which is needed to tell the replica that this link has ended.
         file.save(record.linked(record.session(), "", Optional.empty()).as(record.role(), Sync.SOLO, since));
     }
 
-    /** Both sides had the same then. */
+    /** Records that the replica has all writes up to {@code when}. */
     void equal(Role role, Instant when) throws HostException {
         MirrorRecord record = file.need();
-        if (record.sync() != Sync.REPLICATING || when.isBefore(record.since())) { // a clock that was set back
+        if (record.sync() != Sync.REPLICATING || when.isBefore(record.since())) { // or the clock was set back
             file.save(record.as(role, Sync.REPLICATING, when));
         }
         file.alive(when);
         trouble = "";
     }
 
-    /** @param patience for the next snapshot */
+    /** @param patience how long to wait for the next snapshot */
     MirrorState state(SnapshotStore volume, Duration patience, Call call) throws HostException {
         MirrorRecord record = file.need();
         String missing = "";
@@ -100,15 +100,16 @@ final class SnapshotReplica {
             aside = missing.isEmpty() ? beside(kept) : missing;
             unsent = missing.isEmpty() && isPrimary(record) ? volume.unsent(call) : 0;
         } catch (HostException e) {
-            aside = "cannot inspect the volume: " + e.getMessage(); // it counts as what it was last
+            aside = "cannot inspect the volume: " + e.getMessage(); // Keep the recorded state.
         }
         boolean ended = record.role() == Role.PRIMARY && !record.ofThisBoot();
         if (ended) {
-            // what it wrote after the last snapshot is kept aside by itself, unless it knew that it was alone
+            // Writes after the last snapshot are set aside automatically, unless the primary was standalone.
             Sync sync = record.sync() == Sync.REPLICATING ? Sync.LOST : Sync.SOLO;
             return upTo(record).state(Role.IDLE, sync, 0, join("was primary when it stopped", aside));
         }
-        // what it wrote alone nobody may give up unasked, whether it can be seen now or not
+        // Report SOLO even if the storage is missing, so that its unreplicated writes are not discarded without
+        // consent.
         if (!missing.isEmpty() && !(record.role() == Role.IDLE && record.sync() == Sync.SOLO)) {
             return record.state(record.role(), Sync.FAILED, 0, aside);
         }
@@ -120,7 +121,7 @@ final class SnapshotReplica {
         boolean takesLong = isPrimary(record)
                 && record.sync() == Sync.REPLICATING
                 && file.lastAlive(record).plus(patience).isBefore(RecordStamps.now());
-        // a hand-over waits for one that is under way, before anything is taken down for it
+        // SYNCING makes a handover wait for a long transfer before it stops any resource.
         Sync sync = takesLong ? Sync.SYNCING : record.sync();
         return upTo(record)
                 .state(record.role(), sync, unsent, join(detail, aside))

@@ -33,10 +33,10 @@ final class SnapshotSender {
     private final CountDownLatch ended = new CountDownLatch(1);
     private final ReentrantLock round = new ReentrantLock();
     private volatile @Nullable SnapshotLink link;
-    /** By when the last one has to be there. */
+    /** The deadline of the final snapshot. */
     private volatile Optional<Call> last = Optional.empty();
 
-    /** @param limit bytes a second, but for the last snapshot, for which clients wait; 0: none */
+    /** @param limit in bytes per second, or 0 for none. The final snapshot ignores it, because clients are waiting */
     SnapshotSender(
             Target target,
             SnapshotStore volume,
@@ -53,7 +53,7 @@ final class SnapshotSender {
         this.versions = new VersionTransfer(volume);
     }
 
-    /** @throws HostException unless the last snapshot of both sides is the same one */
+    /** @throws HostException unless both appliances have the same latest snapshot */
     void needEqual(Call call) throws HostException {
         connected(to -> {
             Optional<String> here = volume.last(call);
@@ -98,9 +98,9 @@ final class SnapshotSender {
     }
 
     /**
-     * Sends what is still missing, and ends. Nobody writes to the volume any more.
+     * Sends the final snapshot and stops. Call it after all writers have stopped.
      *
-     * @throws HostException if it does not arrive
+     * @throws HostException if the snapshot does not arrive
      */
     void finish(Call call) throws HostException {
         boolean works = ended.getCount() > 0;
@@ -122,7 +122,7 @@ final class SnapshotSender {
         }
     }
 
-    /** What is under way is cut off. */
+    /** Aborts any transfer in progress. */
     void stop() {
         ended.countDown();
         SnapshotLink now = link;
@@ -156,7 +156,7 @@ final class SnapshotSender {
         } while (!all && (ended.getCount() > 0 || last.isPresent()));
     }
 
-    /** The rest of one that was cut off, or else one of now. */
+    /** Resumes an interrupted transfer, or else sends a new snapshot. */
     private boolean sendNext(SnapshotLink to) throws IOException, HostException {
         String heard = to.hear();
         List<String> there = names(heard);
@@ -218,7 +218,7 @@ final class SnapshotSender {
                 .toList();
     }
 
-    /** Nothing is missing there. */
+    /** Tells the replica that a snapshot which it already has is still current. */
     private static void confirm(SnapshotLink to, String name, Instant when) throws IOException, HostException {
         to.say(name);
         to.say(age(when));
@@ -237,7 +237,7 @@ final class SnapshotSender {
     }
 
     private interface Talk {
-        /** @return whether the other side has all that was written before it began */
+        /** @return whether the replica has every write from before this exchange */
         boolean with(SnapshotLink to) throws IOException, HostException;
     }
 

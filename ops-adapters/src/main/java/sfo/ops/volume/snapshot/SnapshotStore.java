@@ -28,21 +28,21 @@ abstract class SnapshotStore {
     static final String UNFINISHED = SubvolumeTree.UNFINISHED;
 
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotStore.class);
-    /** The other side may lack the last one: each keeps some that surely are on both. */
+    /** Several snapshots are kept, so that a common one remains if the peer lacks the newest. */
     private static final int KEPT = 3;
 
     private static final Pattern NAME = Pattern.compile("(\\d{8})-[0-9a-f]+");
 
-    // --- its place
+    // --- Location and ownership
 
-    /** The folder where it is seen while it can be written to. */
+    /** The volume's directory while it is writable. */
     abstract Path path();
 
     /**
-     * What there is to see of it.
+     * The result of inspecting the storage.
      *
-     * @param missing why it cannot be used now, and what mends that; empty if all is there
-     * @param kept what {@link #leave} has put beside it, oldest claim first
+     * @param missing why it is unusable, with the remedy; empty if it is usable
+     * @param kept the split-brain copies that {@link #leave} has saved, oldest claim first
      */
     record Seen(String missing, List<String> kept) {
         static Seen nothing(String why) {
@@ -50,16 +50,16 @@ abstract class SnapshotStore {
         }
     }
 
-    /** @throws HostException if that is not known: whoever is asked is slow, or busy */
+    /** @throws HostException if the state is unknown, because the file system is slow or busy */
     abstract Seen look(Call call) throws HostException;
 
-    /** Makes the place for it. Refused where something is in its place, or what has to be there anyway is not. */
+    /** Prepares the volume's location. Fails if it is occupied, or if its pool or parent is missing. */
     abstract void prepare(Call call) throws HostException;
 
-    /** Takes back what {@link #prepare} made, and nothing that may have come to its place since. */
+    /** Removes only what {@link #prepare} created. */
     abstract void unprepare(Call call) throws HostException;
 
-    /** Whether somebody else made what is in its place. */
+    /** Whether foreign storage occupies the volume's location. */
     abstract boolean isTaken(Call call) throws HostException;
 
     /** Describes what {@link #isTaken} found, and the remedy. */
@@ -76,76 +76,78 @@ abstract class SnapshotStore {
     abstract List<String> children(Call call) throws HostException;
 
     /**
-     * Makes the volume of what is in its place already, with all that it has: nothing of it is changed, and none of it goes when the
-     * volume does. False if nothing is there, or that is not possible.
+     * Adopts the existing storage at the volume's location. Its data is not changed, and survives the volume's
+     * destruction. Returns false if there is nothing that can be adopted.
      */
     boolean adopt(Call call) throws HostException {
         return false;
     }
 
-    /** Whether it was there before it was a volume. */
+    /** Whether the storage existed before it became a volume. */
     boolean isAdopted() {
         return false;
     }
 
-    // --- what is written to
+    // --- The writable copy
 
-    /** Whether there is one that can be written to, or was when this appliance ended. */
+    /** Whether a writable copy exists, including one left by a crash. */
     abstract boolean exists(Call call) throws HostException;
 
-    /** Whether it is where it can be written to, now. */
+    /** Whether the writable copy is accessible at {@link #path}. */
     abstract boolean isSeen() throws HostException;
 
-    /** Lets it be written to, with what it has; else as in the last snapshot, or empty if there never was one. */
+    /**
+     * Opens the writable copy. If there is none, creates it from the last snapshot, or empty if there is no snapshot.
+     */
     abstract void open(Call call) throws HostException;
 
-    /** Completes a {@link #leave} that was cut off. */
+    /** Completes an interrupted {@link #leave}. */
     abstract void endLeave(String as, Call call) throws HostException;
 
     /**
-     * Gives up all that was written since the last snapshot; it is kept as by {@link #leave} where it has a later snapshot of
-     * somebody else's.
+     * Discards the writes since the last snapshot. If another tool has taken a later snapshot, saves the copy as {@link
+     * #leave} does.
      */
     abstract void close(String as, Call call) throws HostException;
 
-    /** Whether it has nothing that this snapshot of it lacks. */
+    /** Whether the writable copy is unchanged since this snapshot. */
     abstract boolean isAsIn(String snapshot, Call call) throws HostException;
 
     /**
-     * Takes it out of the way of another primary's. Where it has anything that the last snapshot lacks, it is kept beside its
-     * place, read-only, until someone removes it. One that was cut off is completed by the next.
+     * Removes the writable copy so that this side can become a replica. If it has changed since the last snapshot, it
+     * is saved as a read-only split-brain copy. Repeating the call completes an interrupted one.
      *
-     * @param as what tells it from others that are kept
+     * @param as the unique suffix of that copy's name
      */
     abstract void leave(String as, Call call) throws HostException;
 
-    /** Removes it with all its snapshots; what was kept stays, and what somebody else made in its place. */
+    /** Deletes the volume and its snapshots, but no split-brain copy or foreign storage. */
     abstract void deleteAll(Call call) throws HostException;
 
-    // --- its snapshots, by the names that both sides know, or such a name and UNFINISHED
+    // --- Snapshots. Each name is the one that both appliances use, optionally followed by UNFINISHED.
 
     abstract List<String> names(Call call) throws HostException;
 
     abstract void snapshot(String name, Call call) throws HostException;
 
-    /** Durable when it returns, with all that is in it. */
+    /** The new name and the snapshot's data are durable on return. */
     abstract void rename(String name, String next, Call call) throws HostException;
 
     abstract void delete(String name, Call call) throws HostException;
 
-    /** The stream of one that was {@link #take taken}, as what differs from {@code parent} if there is one. */
+    /** The send stream of a snapshot from {@link #take}; incremental if there is a {@code parent}. */
     abstract Streaming send(String name, Optional<String> parent) throws HostException;
 
-    /** Gives a command all of a stream, and waits for it; or throws. */
+    /** Pipes a complete stream into a command and waits for the command to end, or throws. */
     @FunctionalInterface
     interface Source {
         void into(Streaming command) throws IOException, HostException;
     }
 
-    /** Takes such a stream; what is there of it afterwards is {@link #finish finished} by its caller, or removed. */
+    /** Receives a send stream. The caller must then {@link #finish} or remove the snapshot. */
     abstract void receive(String name, Source stream, Call call) throws IOException, HostException;
 
-    /** Of a primary: bytes that are known to have been written since the last snapshot that both sides have. */
+    /** On a primary: the bytes known to have been written since the last common snapshot. */
     long unsent(Call call) throws HostException {
         return 0;
     }
@@ -153,29 +155,29 @@ abstract class SnapshotStore {
     /** The snapshots of auto-snap, which are replicated too. */
     abstract Versions versions();
 
-    // --- a stream that was cut off, where the file system can go on with one
+    // --- Resuming an interrupted stream, where the file system supports it
 
-    /** Of a replica: says how far a stream came, of which it keeps that part; empty if it keeps none. */
+    /** On a replica: the token of a partially received stream; empty if there is none. */
     String resumeToken(Call call) throws HostException {
         return "";
     }
 
-    /** Gives that part up. */
+    /** Discards the partially received stream. */
     void dropPart(Call call) throws HostException {}
 
     /**
-     * What is still to be sent of a snapshot.
+     * The remainder of an interrupted stream.
      *
-     * @param taken not later than it was
+     * @param taken no later than the snapshot's real creation time
      */
     record Rest(String name, Instant taken, Streaming stream) {}
 
-    /** Of a primary: what follows on a replica's token; empty if that is of no snapshot here. */
+    /** On a primary: the stream that continues from a replica's token; empty if its snapshot does not exist here. */
     Optional<Rest> rest(String token, Call call) throws HostException {
         return Optional.empty();
     }
 
-    /** Names of those that both sides have, or had, oldest first. */
+    /** The names of the completely replicated snapshots, oldest first. */
     List<String> snapshots(Call call) throws HostException {
         return names(call).stream().filter(name -> !name.endsWith(UNFINISHED)).toList();
     }
@@ -185,9 +187,9 @@ abstract class SnapshotStore {
     }
 
     /**
-     * Takes one, for the other side; its name, once that has it.
+     * Takes an unfinished snapshot, and returns the name that it gets once it is replicated.
      *
-     * @param there those that the other side has
+     * @param there the peer's snapshots
      */
     String take(Collection<String> there, Call call) throws HostException {
         long highest = 0;
@@ -200,7 +202,7 @@ abstract class SnapshotStore {
         return name;
     }
 
-    /** @param name perhaps as the other side says it */
+    /** @param name validated, because it may come from the peer */
     static String unfinished(String name) throws HostException {
         if (!NAME.matcher(name).matches()) {
             throw new HostException(
@@ -209,12 +211,12 @@ abstract class SnapshotStore {
         return name + UNFINISHED;
     }
 
-    /** Both sides have all of it. */
+    /** Marks a snapshot as complete on both appliances. */
     void finish(String name, Call call) throws HostException {
         rename(unfinished(name), name, call);
     }
 
-    /** Whoever died before it heard that the other side has one, knows it now. */
+    /** Finishes the snapshots that the peer has, in case this agent died before it got the acknowledgement. */
     void finishThoseOf(List<String> there, Call call) throws HostException {
         List<String> here = names(call);
         for (String name : there) {
@@ -224,7 +226,10 @@ abstract class SnapshotStore {
         }
     }
 
-    /** Of a replica: gives up what it has after that one. Its primary lacks that, and sends what it has since then itself. */
+    /**
+     * On a replica: deletes the snapshots after this one, which the primary lacks. The primary then sends its own
+     * changes.
+     */
     void backTo(String name, Call call) throws HostException {
         List<String> all = snapshots(call);
         if (!all.contains(name)) {
@@ -238,7 +243,7 @@ abstract class SnapshotStore {
         }
     }
 
-    /** Removes what was cut off. */
+    /** Deletes the snapshots of interrupted transfers. */
     void removeUnfinished(Call call) throws HostException {
         for (String name : names(call)) {
             if (name.endsWith(UNFINISHED)) {
@@ -247,7 +252,7 @@ abstract class SnapshotStore {
         }
     }
 
-    /** Removes all but the last ones; one that somebody reads may stay until the next time. */
+    /** Deletes all but the newest snapshots. One that is in use stays until the next call. */
     void removeOld(Call call) {
         try {
             List<String> all = snapshots(call);

@@ -31,9 +31,9 @@ import sfo.protocol.model.ReasonCode;
 
 /** A btrfs subvolume, with its read-only snapshots next to it in {@code .sfo/GROUP/NAME}. */
 final class Subvolume extends SnapshotStore {
-    /** Says that it was there before it was a volume; travels with it. */
+    /** A marker file in a subvolume that existed before it became a volume. It is replicated with the data. */
     private static final String ADOPTED = ".sfo/adopted";
-    /** The inode of what a snapshot has in the place of a subvolume. */
+    /** The inode number of the placeholder that a snapshot contains instead of a nested subvolume. */
     private static final Long PLACE = 2L;
 
     private final Exec exec;
@@ -42,7 +42,7 @@ final class Subvolume extends SnapshotStore {
     private final SubvolumeIdentity identity;
     private final SubvolumeVersions versions;
 
-    /** @param path of the subvolume that is written to, while this side is or was the primary */
+    /** @param path the location of the writable subvolume */
     Subvolume(Exec exec, String group, Path path, SubvolumeIdentity identity) {
         this.identity = identity;
         this.exec = exec;
@@ -250,7 +250,7 @@ final class Subvolume extends SnapshotStore {
         recordIdentity(call);
     }
 
-    /** Where a snapshot of auto-snap was, a snapshot has an empty folder, which is none. */
+    /** Removes the empty placeholder directories that a snapshot contains instead of nested auto-snap snapshots. */
     private void removePlaces() throws HostException {
         Path nested = path.resolve(SnapshotVolume.FOLDER);
         if (Files.isDirectory(nested)) {
@@ -274,7 +274,7 @@ final class Subvolume extends SnapshotStore {
         }
     }
 
-    // --- snapshots
+    // --- Snapshots
 
     @Override
     List<String> names(Call call) throws HostException {
@@ -285,7 +285,7 @@ final class Subvolume extends SnapshotStore {
 
     @Override
     boolean isAsIn(String snapshot, Call call) throws HostException {
-        btrfs(call, "filesystem", "sync", folder.toString()); // what is written counts from then on
+        btrfs(call, "filesystem", "sync", folder.toString()); // Updates the generation.
         String now = btrfs(call, "subvolume", "show", path.toString());
         String then = btrfs(call, "subvolume", "show", folder.resolve(snapshot).toString());
         // Newer kernels do not advance the generation of an unchanged subvolume when a snapshot is taken.
@@ -341,7 +341,7 @@ final class Subvolume extends SnapshotStore {
         return exec.stream(argv);
     }
 
-    /** The stream has the name. */
+    /** btrfs takes the snapshot's name from the stream. */
     @Override
     void receive(String name, Source stream, Call call) throws IOException, HostException {
         try (Streaming receive = exec.stream(List.of("btrfs", "receive", "-q", folder.toString()))) {
@@ -349,9 +349,9 @@ final class Subvolume extends SnapshotStore {
         }
     }
 
-    // --- its end
+    // --- Removal
 
-    /** It is kept also where it has subvolumes of its own. */
+    /** A subvolume that has nested subvolumes is also saved. */
     @Override
     void leave(String as, Call call) throws HostException {
         if (!exists(call)) {
@@ -395,7 +395,7 @@ final class Subvolume extends SnapshotStore {
         return found;
     }
 
-    /** Its rename is all that matters. */
+    /** Nothing to complete, because the rename is atomic. */
     @Override
     void endLeave(String as, Call call) {}
 
@@ -407,7 +407,7 @@ final class Subvolume extends SnapshotStore {
         }
     }
 
-    /** With snapshots of auto-snap. */
+    /** Also deletes the auto-snap snapshots. */
     @Override
     void deleteAll(Call call) throws HostException {
         versions.stopRestoring();

@@ -28,20 +28,20 @@ import sfo.protocol.model.ReasonCode;
  * took them.
  */
 final class ZfsDataset extends SnapshotStore {
-    /** Says whose it is: {@code GROUP/VOLUME}. */
+    /** The property that names the owning volume as {@code GROUP/VOLUME}. */
     private static final String OWNER = "sfo:volume";
 
-    /** Says whether it can be written to, or could when this appliance ended. {@code readonly} is anybody's to set. */
+    /** The property that marks the writable copy, even after a crash. Anyone might change {@code readonly}. */
     private static final String WRITTEN = "sfo:written";
 
     static final String SNAPSHOT = "sfo-";
     private static final String KEPT = ".kept-";
-    /** How ZFS refuses what does not follow on what it has. */
+    /** The errors of {@code zfs receive} when the replica has diverged from the stream's base. */
     private static final Pattern CHANGED = Pattern.compile("has been modified|does not match incremental source");
 
     private static final Pattern TOKEN = Pattern.compile("\\d+(-[0-9a-f]+){3}");
     private static final Set<String> RESERVED = Set.of("reservation", "refreservation");
-    /** The first that lets a snapshot go when the last clone of it does. */
+    /** The first pool version with deferred destruction of snapshots. */
     private static final int VERSION = 18;
 
     private final Exec exec;
@@ -50,7 +50,7 @@ final class ZfsDataset extends SnapshotStore {
     private final String dataset;
     private final Path point;
 
-    /** @param point where it is mounted while it can be written to; never by ZFS at boot */
+    /** @param point the mount point while the dataset is writable; ZFS never mounts it at boot */
     ZfsDataset(Exec exec, Zfs zfs, String owner, String dataset, Path point) {
         this.exec = exec;
         this.zfs = zfs;
@@ -67,7 +67,7 @@ final class ZfsDataset extends SnapshotStore {
         return dataset.substring(0, dataset.lastIndexOf('/'));
     }
 
-    // --- its place
+    // --- Location and ownership
 
     @Override
     Path path() {
@@ -95,7 +95,7 @@ final class ZfsDataset extends SnapshotStore {
                             : "the volume's pool is not imported; run: zpool import " + pool());
         } catch (HostException e) {
             if (call.left().isZero()) {
-                throw e; // a ZFS that is slow, or busy, may have all of it
+                throw e; // A slow or busy ZFS does not mean that the dataset is missing.
             }
             return Seen.nothing("cannot query the volume's pool: " + e.getMessage());
         }
@@ -136,13 +136,13 @@ final class ZfsDataset extends SnapshotStore {
         zfs.need(call, words.toArray(String[]::new));
     }
 
-    /** Those of a replica, and others. */
+    /** The {@code -o} options for a replica's properties, in addition to {@code others}. */
     private List<String> options(Map<String, String> others) {
         Map<String, String> all = new TreeMap<>(others);
         all.put("canmount", "noauto");
         all.put("readonly", "on");
         all.put("mountpoint", point.toString());
-        all.put("com.sun:auto-snapshot", "false"); // one that is taken while another arrives delays that
+        all.put("com.sun:auto-snapshot", "false"); // Another tool's snapshot would delay a transfer.
         all.put(OWNER, owner);
         all.put(WRITTEN, "no");
         List<String> options = new ArrayList<>();
@@ -150,7 +150,7 @@ final class ZfsDataset extends SnapshotStore {
         return options;
     }
 
-    /** It says whose it is. */
+    /** Safe, because the owner property protects a foreign dataset. */
     @Override
     void unprepare(Call call) throws HostException {
         deleteAll(call);
@@ -179,14 +179,14 @@ final class ZfsDataset extends SnapshotStore {
                 .toList();
     }
 
-    // --- what is written to
+    // --- The writable copy
 
     @Override
     boolean exists(Call call) throws HostException {
         return zfs.find(WRITTEN, dataset, call).equals(Optional.of("yes"));
     }
 
-    /** The pool may have gone under it. */
+    /** Also tests the path, because a mount can outlive its pool. */
     @Override
     boolean isSeen() throws HostException {
         return isMounted() && Files.exists(point);
@@ -195,13 +195,13 @@ final class ZfsDataset extends SnapshotStore {
     @Override
     void open(Call call) throws HostException {
         if (!exists(call)) {
-            unmount(call); // somebody may have looked into the replica
+            unmount(call); // An operator may have mounted the replica.
             dropPart(call);
             versions().discardInterrupted(call);
             Optional<String> last = last(call);
             if (last.isPresent() && isNewest(last.get(), call)) {
                 zfs.needFree(
-                        call, "zfs", "rollback", at(last.get())); // what came of one that was cut off is there, too
+                        call, "zfs", "rollback", at(last.get())); // Also discards the data of an interrupted transfer.
             }
             zfs.set(WRITTEN, "yes", dataset, call);
         }
@@ -233,7 +233,7 @@ final class ZfsDataset extends SnapshotStore {
     private void mount(Call call) throws HostException {
         Optional<Mounts.Mount> there = Mounts.at(point);
         if (isMounted() && (!isSeen() || there.orElseThrow().readOnly())) {
-            unmount(call); // of a pool that is gone, or somebody only looked at it
+            unmount(call); // A stale or read-only mount.
             there = Mounts.at(point);
         }
         if (there.isEmpty()) {
@@ -267,7 +267,7 @@ final class ZfsDataset extends SnapshotStore {
     @Override
     boolean isAsIn(String snapshot, Call call) throws HostException {
         if (!isNewest(snapshot, call)) {
-            return false; // a snapshot of somebody else's would be lost with what came after ours
+            return false; // A rollback would destroy another tool's later snapshot.
         }
         String now = take(List.of(), call);
         try {
@@ -280,7 +280,7 @@ final class ZfsDataset extends SnapshotStore {
     @Override
     void leave(String as, Call call) throws HostException {
         if (exists(call)) {
-            mount(call); // only then is in it what was acknowledged just before a power cut
+            mount(call); // Replays the intent log, which holds the last writes before a power cut.
             unmount(call);
             Optional<String> last = last(call);
             if (last.isPresent() && isAsIn(last.get(), call)) {
@@ -306,7 +306,10 @@ final class ZfsDataset extends SnapshotStore {
         }
     }
 
-    /** Makes the replica anew as in the last snapshot that both sides have: that and those before it become its own. */
+    /**
+     * Recreates the replica as a clone of the last common snapshot, and promotes it so that it owns the snapshots up to
+     * that one.
+     */
     private void goOnWithout(String kept, Call call) throws HostException {
         if (!zfs.isThere(dataset, call)) {
             zfs.set("readonly", "on", kept, call);
@@ -316,7 +319,7 @@ final class ZfsDataset extends SnapshotStore {
                     zfs.table(2, call, "zfs", "get", "-H", "-s", "local", "-o", "property,value", "all", kept)) {
                 own.put(f[0], f[1]);
             }
-            own.keySet().removeAll(RESERVED); // the pool may not have that room twice
+            own.keySet().removeAll(RESERVED); // The pool may lack the space for a second reservation.
             Optional<String> last = all(kept, call).stream()
                     .filter(name -> name.startsWith(SNAPSHOT) && !name.endsWith(UNFINISHED))
                     .reduce((earlier, later) -> later);
@@ -332,7 +335,7 @@ final class ZfsDataset extends SnapshotStore {
         }
     }
 
-    /** Refused where somebody made datasets in it. */
+    /** Refused if the dataset has children. */
     @Override
     void deleteAll(Call call) throws HostException {
         if (!zfs.isThere(dataset, call) || isTaken(call)) {
@@ -346,12 +349,12 @@ final class ZfsDataset extends SnapshotStore {
         }
         unmount(call);
         for (Optional<String> clone = clone(call); clone.isPresent(); clone = clone(call)) {
-            zfs.needFree(call, "zfs", "promote", clone.get()); // what was kept has its snapshots from then on
+            zfs.needFree(call, "zfs", "promote", clone.get()); // The split-brain copy takes over the snapshots.
         }
         zfs.needFree(call, "zfs", "destroy", "-r", dataset);
     }
 
-    /** Any that was made of a snapshot of it, as what was kept. */
+    /** Any clone of one of the dataset's snapshots, such as a split-brain copy. */
     private Optional<String> clone(Call call) throws HostException {
         return zfs.table(2, call, "zfs", "list", "-H", "-r", "-t", "filesystem", "-o", "name,origin", pool()).stream()
                 .filter(f -> f[1].startsWith(dataset + "@"))
@@ -359,13 +362,13 @@ final class ZfsDataset extends SnapshotStore {
                 .findFirst();
     }
 
-    // --- snapshots
+    // --- Snapshots
 
     private String at(String name) {
         return dataset + "@" + SNAPSHOT + name;
     }
 
-    /** Whoever took them, in that order; without those that are there only for what was kept. */
+    /** The snapshots of all tools, oldest first, except those marked for deferred destruction. */
     List<String> all(String of, Call call) throws HostException {
         List<String> names = new ArrayList<>();
         for (String[] f : zfs.table(
@@ -397,7 +400,7 @@ final class ZfsDataset extends SnapshotStore {
     void snapshot(String name, Call call) throws HostException {
         requireOwn(call);
         if (isMounted()) {
-            exec.need(call, "sync", "-f", point.toString()); // what is only mapped into memory counts from then on
+            exec.need(call, "sync", "-f", point.toString()); // Flushes memory-mapped writes.
         }
         zfs.need(call, "zfs", "snapshot", at(name));
     }
@@ -407,7 +410,7 @@ final class ZfsDataset extends SnapshotStore {
         zfs.needFree(call, "zfs", "rename", at(name), at(next));
     }
 
-    /** One from which something was kept goes with that. */
+    /** Deferred, because a split-brain copy may be a clone of the snapshot. */
     @Override
     void delete(String name, Call call) throws HostException {
         zfs.needFree(call, "zfs", "destroy", "-d", at(name));
@@ -421,7 +424,10 @@ final class ZfsDataset extends SnapshotStore {
         return zfs.stream(words.toArray(String[]::new));
     }
 
-    /** Where ZFS does not count it, it is at least what the dataset has grown by, and what that snapshot alone still has. */
+    /**
+     * Without the {@code written@} property, returns a lower bound from the dataset's growth and the snapshot's unique
+     * space.
+     */
     @Override
     long unsent(Call call) throws HostException {
         Optional<String> last = last(call);
@@ -453,7 +459,7 @@ final class ZfsDataset extends SnapshotStore {
         }
     }
 
-    /** A token may name any snapshot of this host: only one that was on its way is sent. */
+    /** A token can name any snapshot on this host, so only an unfinished snapshot of this volume is sent. */
     @Override
     Optional<Rest> rest(String token, Call call) throws HostException {
         if (!TOKEN.matcher(token).matches()) {
@@ -478,8 +484,8 @@ final class ZfsDataset extends SnapshotStore {
     }
 
     /**
-     * Only the first one is forced ({@code -F}), onto a dataset that was just made: what that has is given up, with every snapshot that
-     * somebody takes meanwhile.
+     * Only the first stream is forced ({@code -F}). It overwrites the newly created dataset, and any snapshot taken of
+     * it since.
      */
     @Override
     void receive(String name, Source stream, Call call) throws IOException, HostException {

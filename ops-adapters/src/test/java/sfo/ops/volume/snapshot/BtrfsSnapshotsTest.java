@@ -141,9 +141,9 @@ class BtrfsSnapshotsTest extends SnapshotMirrorContract {
         }
     }
 
-    /** As an earlier version let it be. */
+    /** An earlier version allowed two volumes to record the same backing. */
     @Test
-    void aRefusedVolumeThatIsMadeElsewhereLeavesTheVolumeThatHasItsPlace() throws Exception {
+    void retryingARefusedVolumeElsewhereKeepsAnotherVolumesSubvolume() throws Exception {
         b.mirror.destroy(GROUP, b.volume, call());
         b.mirror.create(GROUP, b.volume, call());
         exec.need(call(), "btrfs", "subvolume", "create", b.tank().toString());
@@ -154,7 +154,7 @@ class BtrfsSnapshotsTest extends SnapshotMirrorContract {
     }
 
     @Test
-    void whatWasThereBeforeBecomesTheVolumeWhereItIsServedAndOutlivesIt() throws Exception {
+    void adoptsAnExistingSubvolumeAndKeepsItOnDestroy() throws Exception {
         a.release(FIRST);
         for (Appliance each : List.of(a, b)) {
             each.mirror.destroy(GROUP, each.volume, call());
@@ -192,7 +192,7 @@ class BtrfsSnapshotsTest extends SnapshotMirrorContract {
     }
 
     @Test
-    void foldersBesideAutoSnapsSnapshotsTravel() throws Exception {
+    void replicatesPlainDirectoriesInTheSnapshotDirectory() throws Exception {
         Path own = Files.createDirectories(a.tank().resolve(".snapshots/daily"));
         Files.writeString(own.resolve("old"), "of the operator");
         new BtrfsVolume(exec, a.tank()).take("nightly", call());

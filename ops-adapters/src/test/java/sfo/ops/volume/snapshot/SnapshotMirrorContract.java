@@ -72,14 +72,14 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
     private static final Pattern NO_ROOM = Pattern.compile("No space left|out of space");
     private static final Facts REPLICA = Facts.of("role", "replica");
 
-    /** Of all tests of a class, as what takes long to make. */
+    /** Shared by a class's tests, for fixtures that are slow to create. */
     @TempDir
     @SuppressWarnings("NullAway.Init")
     static Path home;
 
     private static final Map<String, SSLContext> KEYS = new HashMap<>();
 
-    /** Of one test. */
+    /** The current test's directory. */
     Path folder;
 
     Appliance a;
@@ -88,36 +88,36 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
     /** A machine of the testbed takes seconds for the commands of one round. */
     private Duration every = Duration.ofMillis(Boolean.getBoolean("sfo.testbed") ? 4000 : 300);
 
-    /** What an appliance has its volumes in, and what an operator does and sees there. */
+    /** An appliance's pool, with the actions and observations of an operator. */
     interface Pool {
-        /** Of a volume that would be called so. */
+        /** The backing for a volume of this name. */
         String backing(String name);
 
-        /** Of volume tank, those that are not whole with {@link SnapshotStore#UNFINISHED}; oldest first. */
+        /** The snapshots of volume tank, oldest first. Incomplete ones end with {@link SnapshotStore#UNFINISHED}. */
         List<String> snapshots() throws Exception;
 
-        /** Whether the last whole one has this file as it is there. */
+        /** Whether the last complete snapshot has this file, with the same content as {@code like}. */
         boolean has(String file, Path like) throws Exception;
 
-        /** Whether a part of a large one has come. */
+        /** Whether part of a large snapshot has arrived. */
         boolean hasSome() throws Exception;
 
-        /** What was kept under that name, and can be read. */
+        /** A readable path to the split-brain copy of that name. */
         Path kept(String name) throws Exception;
 
-        /** Names of all that is there besides volumes and their snapshots. */
+        /** The names of everything in the pool except volumes and their snapshots. */
         List<String> others() throws Exception;
 
-        /** Leaves room for so much. */
+        /** Fills the pool until this much is free. */
         void fill(int mebibytes) throws Exception;
 
-        /** Takes that back. */
+        /** Undoes {@link #fill}. */
         void free() throws Exception;
 
-        /** Puts something of the operator's in the place of volume tank; a file of it. */
+        /** Replaces volume tank with foreign storage, and returns the path of a file in it. */
         Path replace() throws Exception;
 
-        /** It is not there any more, as after a boot that did not find it. */
+        /** Makes the pool unavailable, as after a boot that did not find it. */
         void leave() throws Exception;
     }
 
@@ -130,17 +130,17 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         }
     }
 
-    /** Skips the test where this host cannot have one. */
+    /** Skips the test if this host cannot create the pool. */
     abstract void assumePossible() throws Exception;
 
     abstract Pool pool(String appliance) throws Exception;
 
-    /** Of all pools, also of one that was not quite made. */
+    /** Removes all pools, including a partially created one. */
     abstract void endPools() throws Exception;
 
     abstract Volume.FileSystem type();
 
-    /** Of that appliance. */
+    /** The ZFS commands for this pool's appliance. */
     Zfs zfs(Pool pool) {
         return new Zfs(exec, List.of());
     }
@@ -168,7 +168,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         endPools();
     }
 
-    /** One side, with what its agent and an operator would do there. */
+    /** One appliance, with the actions of its agent and operator. */
     final class Appliance {
         final String name;
         final String address;
@@ -212,7 +212,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
             mirror = agent();
         }
 
-        /** All that its record tells is of an earlier boot. */
+        /** Restarts the agent with its record marked as belonging to an earlier boot. */
         void cutPower() throws Exception {
             mirror.close();
             RecordFile file = new RecordFile(GROUP, "tank", records().resolve(GROUP));
@@ -245,7 +245,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         void await(Role role, Sync sync) {
             Awaitility.await(name + " " + role + " " + sync)
                     .atMost(Duration.ofSeconds(30))
-                    // each look starts commands, which in the testbed leave a stream no processor
+                    // Each poll starts commands, which would starve a transfer on the testbed.
                     .pollInterval(Duration.ofMillis(Boolean.getBoolean("sfo.testbed") ? 2000 : 100))
                     .until(() -> state().role() == role && state().sync() == sync);
         }
@@ -254,7 +254,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
             return mirror.of(GROUP, on).path();
         }
 
-        /** Where the volume is seen while it can be written to. */
+        /** The volume's directory while it is writable. */
         Path tank() {
             return path(volume);
         }
@@ -287,14 +287,14 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         assertThat(to.state().link()).isEqualTo(from.state().link()).isNotEmpty();
     }
 
-    /** Until b's last snapshot has that file as a does. */
+    /** Waits until b's last snapshot has a's version of the file. */
     void awaitSame(String file) {
         Awaitility.await(file)
                 .atMost(Duration.ofSeconds(30))
                 .until(() -> b.pool.has(file, a.tank().resolve(file)));
     }
 
-    // --- what every adapter promises, on the replica
+    // --- The adapter contract, on the replica
 
     @Override
     protected Adapter<PrimaryVolume> adapter() {
@@ -316,10 +316,10 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         b.mirror.of(GROUP, b.volume).close("nothing", call());
     }
 
-    // --- stories
+    // --- Scenarios
 
     @Test
-    void whatIsWrittenArrivesAndOnlyAFewSnapshotsStay() throws Exception {
+    void replicatesWritesAndKeepsOnlyAFewSnapshots() throws Exception {
         for (int i = 0; i < 4; i++) {
             a.write("f" + i, 1);
             awaitSame("f" + i);
@@ -327,7 +327,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         awaitSame("first");
         assertThat(b.tank()).doesNotExist();
 
-        awaitNextRound(); // which may send what was read: when
+        awaitNextRound(); // This round may replicate access times.
         awaitNextRound();
         List<String> still = b.pool.snapshots();
         awaitNextRound();
@@ -337,7 +337,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
                 .hasSizeLessThanOrEqualTo(3);
     }
 
-    /** One that began now has ended: b has everything up to a later time. */
+    /** Waits for a complete replication round that starts after this call. */
     private void awaitNextRound() throws HostException {
         Instant now = Instant.now();
         Awaitility.await("the next round")
@@ -346,7 +346,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
     }
 
     @Test
-    void aCopyThatIsCutOffCountsForNothingAndTheNextOneIsWhole() throws Exception {
+    void ignoresAnInterruptedTransferAndCompletesTheNext() throws Exception {
         a.limit = 2 << 20;
         a.restartAgent();
         a.await(Role.PRIMARY, Sync.SOLO);
@@ -369,7 +369,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
     }
 
     @Test
-    void afterAPowerCutTheSurvivorServesTheLastSnapshotAndWhatTheOtherWroteLaterIsKeptThere() throws Exception {
+    void failoverServesTheLastSnapshotAndTheFormerPrimarySavesLaterWrites() throws Exception {
         every = Duration.ofHours(1);
         a.restartAgent();
         a.await(Role.PRIMARY, Sync.SOLO);
@@ -519,7 +519,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
     }
 
     @Test
-    void aReplicaWithoutRoomSaysSoAndKeepsWhatItHas() throws Exception {
+    void aFullReplicaReportsTheErrorAndKeepsItsSnapshots() throws Exception {
         b.pool.fill(6);
         a.write("large", 12);
         a.await(Role.PRIMARY, Sync.SOLO);
@@ -529,7 +529,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         assertThat(b.pool.snapshots())
                 .as("the room of what was cut off is free again")
                 .noneMatch(name -> name.endsWith(".unfinished"));
-        b.pool.free(); // to look at it takes room, too
+        b.pool.free(); // Inspecting a snapshot needs space too.
         assertThat(b.pool.has("first", a.tank().resolve("first"))).isTrue();
         link(a, b, FIRST);
         awaitSame("large");
@@ -537,7 +537,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
     }
 
     @Test
-    void whoDoesNotKnowTheExportIsRefused() throws Exception {
+    void refusesASenderWithTheWrongExportName() throws Exception {
         Target target = b.mirror.openTarget(GROUP, b.volume, FIRST, false, call());
         Target guessed = new Target(target.volume(), target.host(), target.port(), target.export() + "0");
         a.mirror.connect(GROUP, a.volume, FIRST, guessed, false, Mirror.OtherSide.EQUAL, call());
@@ -546,7 +546,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
     }
 
     @Test
-    void aFormerPrimaryThatIsNotServedAfterAllIsWhatItWas() throws Exception {
+    void revertingAFormerPrimarysPromotionRestoresItsState() throws Exception {
         a.cutPower();
         MirrorState before = a.state();
         Facts found = a.mirror.primary().inspect(a.primary(THIRD), call());
@@ -558,7 +558,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
     }
 
     @Test
-    void snapshotsOfAnEarlierVolumeAreNotTakenForThisOnes() throws Exception {
+    void refusesLeftoverSnapshotsOfAnEarlierVolume() throws Exception {
         b.mirror.close();
         Files.delete(b.records().resolve(GROUP).resolve("tank.json"));
         b.mirror = b.agent();
@@ -579,7 +579,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
     }
 
     @Test
-    void aHandOverToOneThatLacksTheLastSnapshotIsRefused() throws Exception {
+    void refusesAHandoverToAReplicaWithoutTheLastSnapshot() throws Exception {
         b.mirror.closeTarget(GROUP, b.volume, false, call());
         a.write("late", 1);
         a.release(FIRST);
@@ -592,7 +592,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
                 .hasMessageContaining("must match after a switchover");
     }
 
-    /** As after a pool that forgot its last moments. */
+    /** Simulates a primary whose pool lost its last transactions. */
     @Test
     void aReplicaGivesUpASnapshotThatItsPrimaryLacks() throws Exception {
         b.mirror.closeTarget(GROUP, b.volume, false, call());
@@ -623,7 +623,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
     }
 
     @Test
-    void itIsMountedWhereTheGroupHasItsVolumes() throws Exception {
+    void mountsTheVolumeAtTheGroupsMountPoint() throws Exception {
         MountedVolume mounted = new MountedVolume(GROUP, a.volume, a.point().toString(), FIRST);
         Facts before = a.mounts.inspect(mounted, call());
         a.mounts.apply(mounted, call());
@@ -639,7 +639,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
     }
 
     @Test
-    void whatNoOtherMemberCouldMakeIsMadeElsewhere() throws Exception {
+    void aRefusedCreationCanBeRetriedWithAnotherBacking() throws Exception {
         b.mirror.destroy(GROUP, b.volume, call());
         b.mirror.create(GROUP, b.volume.on(Map.of("b", b.pool.backing("refused"))), call());
         b.mirror.create(GROUP, b.volume, call());
@@ -649,7 +649,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
     }
 
     @Test
-    void thePlaceOfARefusedVolumeIsNotGivenToAnother() throws Exception {
+    void aRefusedVolumesBackingStaysReserved() throws Exception {
         b.mirror.destroy(GROUP, b.volume, call());
         b.mirror.create(GROUP, b.volume, call());
         assertThatThrownBy(() -> b.mirror.create("other", b.volume, call()))
@@ -661,7 +661,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
     }
 
     @Test
-    void whatSomebodyMadeInItsPlaceMeanwhileIsNeitherTakenNorRemoved() throws Exception {
+    void foreignStorageAtANewVolumesPathIsNeitherUsedNorRemoved() throws Exception {
         b.mirror.destroy(GROUP, b.volume, call());
         b.mirror.create(GROUP, b.volume, call());
         Path own = Files.writeString(b.pool.replace(), "of the operator");
@@ -673,7 +673,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void whoWroteAloneSaysSoThoughItsPoolIsNotThere(boolean powerCut) throws Exception {
+    void reportsUnreplicatedWritesEvenIfThePoolIsMissing(boolean powerCut) throws Exception {
         a.restartAgent();
         a.await(Role.PRIMARY, Sync.SOLO);
         if (powerCut) {
@@ -687,7 +687,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
     }
 
     @Test
-    void itIsRemovedWithItsSnapshotsAndNothingElse() throws Exception {
+    void destroyRemovesOnlyTheVolumeAndItsSnapshots() throws Exception {
         assertThatThrownBy(() -> a.mirror.destroy(GROUP, a.volume, call()))
                 .hasMessageContaining("is primary on this appliance");
         a.pool.fill(10);

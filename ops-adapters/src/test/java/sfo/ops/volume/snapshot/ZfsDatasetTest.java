@@ -40,7 +40,7 @@ import sfo.protocol.model.Volume;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
-/** What a dataset has of its own as a volume, on a real zfs-fuse. */
+/** Tests the ZFS-specific behaviour of a replicated dataset, on a real zfs-fuse. */
 @Timeout(120)
 @ResourceLock("mounts")
 @HostTest
@@ -111,7 +111,7 @@ class ZfsDatasetTest {
                 .toList();
     }
 
-    /** With a file, and a snapshot of it that both sides have. */
+    /** Creates the dataset with one file, and returns a finished snapshot of it. */
     private String written() throws Exception {
         home.prepare(call());
         home.open(call());
@@ -122,7 +122,7 @@ class ZfsDatasetTest {
     }
 
     @Test
-    void nobodyMountsAReplicaByMistake() throws Exception {
+    void mountAllSkipsAReplica() throws Exception {
         home.prepare(call());
         zfs("zfs", "mount", "-a");
         assertThat(zfs("zfs", "get", "-H", "-o", "value", "mounted", HOME)).isEqualTo("no");
@@ -130,7 +130,7 @@ class ZfsDatasetTest {
     }
 
     @Test
-    void whereItCannotBeMadeIsSaidBefore() throws Exception {
+    void prepareRejectsAnUnusableLocation() throws Exception {
         assertThatThrownBy(() -> dataset("vault/home").prepare(call()))
                 .hasMessageContaining("parent dataset vault")
                 .hasMessageContaining("zpool import");
@@ -145,7 +145,7 @@ class ZfsDatasetTest {
     }
 
     @Test
-    void aPlaceWhereSomethingElseIsMountedIsNamed() throws Exception {
+    void reportsAnOccupiedMountPoint() throws Exception {
         home.prepare(call());
         Files.createDirectory(point());
         exec.need(call(), "mount", "-t", "tmpfs", "of-somebody", point().toString());
@@ -158,7 +158,7 @@ class ZfsDatasetTest {
     }
 
     @Test
-    void whatWasWrittenStaysThoughSomebodyOnlyLooksAtIt() throws Exception {
+    void aReadOnlyMountDoesNotHideLocalWrites() throws Exception {
         written();
         Files.writeString(point().resolve("late"), "late");
         Mounts.unmount(exec, point(), call());
@@ -177,7 +177,7 @@ class ZfsDatasetTest {
     }
 
     @Test
-    void onlyWhatIsWrittenMakesADifference() throws Exception {
+    void writesCountAsChangesAndReadsDoNot() throws Exception {
         String first = written();
         assertThat(Files.readString(point().resolve("first"))).isEqualTo("first");
         assertThat(home.isAsIn(first, call())).isTrue();
@@ -191,9 +191,9 @@ class ZfsDatasetTest {
         assertThat(home.names(call())).containsExactly(first, second);
     }
 
-    /** It is in no snapshot that could be taken before the dataset is mounted again. */
+    /** The write is only in the intent log, so no snapshot contains it until the dataset is mounted again. */
     @Test
-    void whatWasFlushedJustBeforeAPowerCutIsKept() throws Exception {
+    void savesAWriteThatWasFlushedJustBeforeAPowerCut() throws Exception {
         written();
         try (RandomAccessFile late =
                 new RandomAccessFile(point().resolve("late").toFile(), "rw")) {
@@ -214,7 +214,7 @@ class ZfsDatasetTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
-    void whatIsSetAsideTakesItsPlaceThoughItWasCutOff(int commands) throws Exception {
+    void completesAnInterruptedSplitBrainCopy(int commands) throws Exception {
         String first = written();
         zfs("zfs", "set", "compression=gzip", HOME);
         zfs("zfs", "set", "reservation=70M", HOME);
@@ -239,7 +239,7 @@ class ZfsDatasetTest {
     }
 
     @Test
-    void whatWasKeptOutlivesIt() throws Exception {
+    void splitBrainCopiesSurviveTheVolume() throws Exception {
         written();
         for (String claim : List.of("1-a", "2-a")) {
             home.open(call());
@@ -258,7 +258,7 @@ class ZfsDatasetTest {
     }
 
     @Test
-    void aPromotionIsUndoneThoughSomebodyTookASnapshot() throws Exception {
+    void revertsAPromotionDespiteAForeignSnapshot() throws Exception {
         String first = written();
         home.close("1-a", call());
         home.open(call());
@@ -270,7 +270,7 @@ class ZfsDatasetTest {
                         "tank", HOME, HOME + "@sfo-" + first, HOME + ".kept-2-a", HOME + ".kept-2-a@of-somebody");
     }
 
-    /** Of a primary's last snapshot, which is finished on both sides. */
+    /** Replicates a new snapshot of the primary, and finishes it on both sides. */
     private void receive(ZfsDataset from, Optional<String> parent) throws Exception {
         String name = from.take(List.of(), call());
         home.receive(name, command -> feed(from.send(name, parent), command, () -> {}), call());
@@ -292,7 +292,7 @@ class ZfsDatasetTest {
         into.end(call());
     }
 
-    /** Of the same ZFS, for once. */
+    /** A primary in the same pool as the replica. */
     private ZfsDataset primary() throws Exception {
         ZfsDataset primary = new ZfsDataset(exec, zfs, "g1/other", "tank/other", folder.resolve("other"));
         primary.prepare(call());
@@ -303,7 +303,7 @@ class ZfsDatasetTest {
     }
 
     @Test
-    void snapshotsThatSomebodyTakesOfAReplicaStayAndAreInNobodysWay() throws Exception {
+    void foreignSnapshotsOfAReplicaAreKeptAndDoNotBlockReplication() throws Exception {
         ZfsDataset primary = primary();
         zfs("zfs", "snapshot", HOME + "@before");
         byte[] much = new byte[2 << 20];
@@ -325,7 +325,7 @@ class ZfsDatasetTest {
     }
 
     @Test
-    void aReplicaThatSomebodyWroteToSaysSoAndHowToGoOn() throws Exception {
+    void aModifiedReplicaReportsTheRollbackCommand() throws Exception {
         ZfsDataset primary = primary();
         zfs("zfs", "set", "readonly=off", HOME);
         zfs("zfs", "mount", HOME);
@@ -345,9 +345,9 @@ class ZfsDatasetTest {
         assertThat(point().resolve("own")).doesNotExist();
     }
 
-    /** So a failover is not refused for that, and what it needs of ZFS has its own time. */
+    /** A slow ZFS must not block a failover, whose steps have their own timeouts. */
     @Test
-    void aReplicaWhoseZfsIsSlowIsWhatItWasLast() throws Exception {
+    void aReplicaKeepsItsRecordedStateWhileZfsIsSlow() throws Exception {
         home.prepare(call());
         Volume volume = new Volume(
                 "home",

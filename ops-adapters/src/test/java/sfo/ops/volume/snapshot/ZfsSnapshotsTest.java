@@ -35,12 +35,12 @@ import sfo.protocol.plan.Resource.MountedVolume;
 import sfo.protocol.plan.Resource.PrimaryVolume;
 import sfo.testing.LongTest;
 
-/** Each appliance has a pool of its own, of one zfs-fuse; or of the kernel's OpenZFS, on a machine of the testbed. */
+/** Each appliance has its own pool, in a shared zfs-fuse or, on the testbed, in the kernel's OpenZFS. */
 @LongTest
 class ZfsSnapshotsTest extends SnapshotMirrorContract {
     private static final boolean OPEN_ZFS = Boolean.getBoolean("sfo.testbed");
 
-    /** Of all tests: most of them end sooner than one starts. */
+    /** Shared by all tests, because starting it takes longer than most of them. */
     private static @Nullable ZfsDaemon daemon;
 
     @Override
@@ -70,7 +70,7 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
         if (daemon != null || OPEN_ZFS) {
             Zfs zfs = hostZfs();
             for (Zfs.Pool pool : zfs.pools(call())) {
-                Awaitility.await("the end of the last round") // of a sender that was just told to stop
+                Awaitility.await("the end of the last round") // A sender may still be stopping.
                         .atMost(Duration.ofSeconds(30))
                         .until(() -> zfs.run(call(), "zpool", "destroy", "-f", pool.name())
                                 .ok());
@@ -112,13 +112,13 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
     void aPrimarySaysHowManyBytesItsReplicaLacks() throws Exception {
         a.restartAgent();
         a.write("alone", 4);
-        zfs(a.pool).set("sfo:look", "now", a.volume.dataset().orElseThrow(), call()); // it counts what is written out
+        zfs(a.pool).set("sfo:look", "now", a.volume.dataset().orElseThrow(), call()); // Commits pending writes.
         assertThat(a.state().bytesBehind()).isBetween(4L << 20, 5L << 20);
         link(a, b, FIRST);
         assertThat(a.state().bytesBehind()).isLessThan(1L << 20);
     }
 
-    /** Its name, had it arrived. */
+    /** Interrupts a transfer, and returns the snapshot's final name. */
     private String cutOff() throws Exception {
         a.limit = 1 << 20;
         a.restartAgent();
@@ -135,7 +135,7 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @OnOwnKernel
-    void aStreamThatWasCutOffGoesOnWhereItEndedAndWhatWasWrittenSinceFollows(boolean first) throws Exception {
+    void resumesAnInterruptedStreamAndThenSendsLaterWrites(boolean first) throws Exception {
         if (first) {
             b.mirror.destroy(GROUP, b.volume, call());
             b.mirror.create(GROUP, b.volume, call());
@@ -152,7 +152,7 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
 
     @Test
     @OnOwnKernel
-    void thePartOfASnapshotThatItsPrimaryNoLongerHasIsGivenUp() throws Exception {
+    void discardsAPartialSnapshotThatThePrimaryNoLongerHas() throws Exception {
         String begun = cutOff();
         a.mirror.of(GROUP, a.volume).removeUnfinished(call());
         link(a, b, FIRST);
@@ -162,7 +162,7 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
 
     @Test
     @OnOwnKernel
-    void aSurvivorServesNothingOfSuchAPart() throws Exception {
+    void aSurvivorDiscardsAPartialSnapshot() throws Exception {
         cutOff();
         b.serve(SECOND);
         assertThat(b.tank().resolve("first")).exists();
@@ -171,7 +171,7 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
     }
 
     @Test
-    void otherSnapshotsStayWhereTheyWereTakenAndAreInNobodysWay() throws Exception {
+    void otherSnapshotsStayLocalAndDoNotBlockReplication() throws Exception {
         String tank = a.volume.dataset().orElseThrow();
         PoolVolume services = new PoolVolume(exec, zfs(a.pool), tank, a.tank());
         services.take("nightly", call());
@@ -193,7 +193,7 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
     }
 
     @Test
-    void aFolderWhereItIsNoLongerMountedIsNotServedAndTheNextApplyMountsIt() throws Exception {
+    void anUnmountedDatasetIsNotServedUntilTheNextApply() throws Exception {
         Mounts.unmount(exec, a.tank(), call());
         assertThat(a.tank()).isEmptyDirectory();
         PrimaryVolume primary = a.primary(FIRST);
@@ -209,7 +209,7 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
     }
 
     @Test
-    void whoDiedWhileItMadeRoomForAnotherPrimaryCanBePromotedAgain() throws Exception {
+    void canBePromotedAfterACrashWhileSavingASplitBrainCopy() throws Exception {
         a.release(FIRST);
         String tank = a.volume.dataset().orElseThrow();
         Mounts.unmount(exec, a.tank(), call());
@@ -227,7 +227,7 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
 
         Zpool(String appliance) throws Exception {
             zfs = hostZfs();
-            pool = folder.getFileName() + "-" + appliance; // nobody takes it for that of an earlier test
+            pool = folder.getFileName() + "-" + appliance; // Unique to this test.
             tank = pool + "/tank";
             root = folder.resolve(appliance).resolve("pool");
             Path disk = disks().resolve(pool);
@@ -271,10 +271,10 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
             }
         }
 
-        /** What came of a snapshot cannot be seen, but it takes room. */
+        /** A partial snapshot is invisible, but uses space. */
         @Override
         public boolean hasSome() throws HostException {
-            zfs.set("sfo:look", "now", pool, call()); // it counts what is written out, which that does
+            zfs.set("sfo:look", "now", pool, call()); // Commits pending writes, so that they are counted.
             return Long.parseLong(zfs.need(call(), "zfs", "get", "-H", "-p", "-o", "value", "used", tank)
                             .strip())
                     > 2 << 20;
