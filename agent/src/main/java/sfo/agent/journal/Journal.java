@@ -42,14 +42,14 @@ public final class Journal {
     private static final DateTimeFormatter STAMP =
             DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss-SSS", Locale.ROOT).withZone(ZoneOffset.UTC);
 
-    /** After the owner's name. */
+    /** Follows a witness's name in the OWNER file. */
     private static final String ONLY_VOTES = " only votes";
 
     private final Path data;
     private final Path folder;
     private final String appliance;
     private final boolean witness;
-    /** Types of events that were looked up. */
+    /** The event types that have already been checked. */
     private final Set<String> known = new HashSet<>();
 
     private int edits;
@@ -62,10 +62,11 @@ public final class Journal {
     }
 
     /**
-     * @param witness whether this agent only votes: of what an appliance that may serve has under way it can end nothing
-     * @return what was repaired, now or at an earlier start, if no operator acknowledged it since
-     * @throws StartRefused if the journal is another appliance's, is in use, was written by a newer version, or can't be
-     *     read even after a repair; nothing in it is lost
+     * @param witness whether this agent only votes. A witness refuses a member's journal, because it could not finish
+     *     that member's open operations
+     * @return the last repair, unless an operator has acknowledged it
+     * @throws StartRefused if the journal is another appliance's, is in use, was written by a newer version, or is
+     *     unreadable even after a repair; its contents are preserved
      */
     public static Optional<JournalRepair> check(Path data, String appliance, boolean witness) {
         Journal journal = new Journal(data, appliance, witness);
@@ -80,7 +81,7 @@ public final class Journal {
         }
     }
 
-    /** An operator has seen to what a repair may have lost. */
+    /** Records that an operator has dealt with any loss from the repair. */
     public static void acknowledgeRepair(Path data) throws IOException {
         Files.deleteIfExists(data.resolve("journal.repaired"));
     }
@@ -141,7 +142,9 @@ public final class Journal {
         }
     }
 
-    /** An agent that is killed, or loses its power, in the middle of a write leaves no damage: nothing went by what it wrote. */
+    /**
+     * Drops a final record that a crash left incomplete. That is not damage, because the write was never acknowledged.
+     */
     private boolean endsUnfinished() throws IOException {
         try (Stream<Path> files = Files.list(folder)) {
             Optional<Path> newest = files.filter(file -> file.toString().endsWith(".log"))
@@ -150,7 +153,7 @@ public final class Journal {
         }
     }
 
-    /** LevelDB names what it finds by a prefix of its message. */
+    /** LevelDB reports the kind of error only in its message. */
     private static boolean damaged(Exception e) {
         String message = String.valueOf(e.getMessage());
         return message.contains("Corruption") || message.contains("No such file");
@@ -167,7 +170,7 @@ public final class Journal {
         return new StartRefused("cannot open the journal in " + folder + ": " + message, e);
     }
 
-    /** Every block, with its checksum: opening alone reads the log, not the tables. */
+    /** Reads every block and verifies its checksum. Opening the database reads only the log, not the tables. */
     private void read() throws IOException {
         try (DB db = JniDBFactory.factory.open(
                 folder.toFile(), new Options().createIfMissing(true).paranoidChecks(true))) {
@@ -178,7 +181,7 @@ public final class Journal {
                 }
             }
         } catch (RuntimeException e) {
-            // the iterator's own way to tell of a block that is damaged
+            // The iterator wraps the error for a damaged block.
             if (e.getCause() instanceof IOException found) {
                 throw found;
             }
@@ -186,7 +189,7 @@ public final class Journal {
         }
     }
 
-    /** Most journals need none: the running agent compacts its own. */
+    /** Rarely needed, because the running agent compacts its journal. */
     private void compact() {
         if (edits < Compaction.THRESHOLD * 4) {
             return;
@@ -246,7 +249,7 @@ public final class Journal {
                             + ". Free space on the disk of " + data + ", then start the agent again",
                     e);
         }
-        // before the repair: a crash between the two must not make the damage look as if it had never been
+        // Record the damage first, so that a crash during the repair cannot hide it.
         durable(
                 data.resolve("journal.repaired"),
                 Json.text(new JournalRepair(now, copy, String.valueOf(found.getMessage()))));
@@ -286,7 +289,7 @@ public final class Journal {
         sync(to);
     }
 
-    /** What was copied so far: half a copy would be taken for a whole one. */
+    /** Removes a partial copy, which could be mistaken for a complete one. */
     private static void remove(Path copy) throws IOException {
         if (Files.isDirectory(copy)) {
             try (DirectoryStream<Path> files = Files.newDirectoryStream(copy)) {

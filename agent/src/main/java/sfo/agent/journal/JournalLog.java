@@ -27,7 +27,7 @@ final class JournalLog {
     private static final byte MIDDLE = 3;
     private static final byte LAST = 4;
 
-    /** A part of a record, as the log has it. */
+    /** A physical fragment of a log record. */
     private record Fragment(int at, int length, byte kind, boolean good) {
         int end() {
             return at + HEADER + length;
@@ -40,7 +40,7 @@ final class JournalLog {
 
     private JournalLog() {}
 
-    /** Leaves only the records that are whole and as they were written, in their order.*/
+    /** Rewrites the log with only its complete and intact records, in order. */
     static void keepWhatIsGood(Path log) throws IOException {
         List<byte[]> good = new ArrayList<>();
         boolean all = read(Files.readAllBytes(log), good);
@@ -50,10 +50,10 @@ final class JournalLog {
     }
 
     /**
-     * Takes away the last record if its writer was killed in the middle of it, and so told nobody that it is stored: its end is
-     * missing. One that is all there, and altered, is left: that one was lost.
+     * Removes the last record if a crash truncated it, in which case it was never acknowledged. A complete but corrupt
+     * record is left, because it means that data was lost.
      *
-     * @return whether there was one
+     * @return whether a record was removed
      */
     static boolean dropUnfinished(Path log) throws IOException {
         byte[] bytes = Files.readAllBytes(log);
@@ -69,7 +69,7 @@ final class JournalLog {
         return true;
     }
 
-    /** Whether it ends before it says, and nothing that was ever whole is in what there is of it. */
+    /** Whether the fragment is shorter than its header says, and its bytes contain no intact fragment. */
     private static boolean isTorn(byte[] bytes, Fragment last) {
         int written = bytes.length;
         while (written > last.at() && bytes[written - 1] == 0) {
@@ -78,7 +78,7 @@ final class JournalLog {
         if (last.good() || last.end() <= written) {
             return false;
         }
-        // the checksum is not of the length: with an altered one, it still tells where the fragment ends
+        // The checksum does not cover the length, so it still finds the end of a fragment with a corrupt length.
         CRC32C crc = new CRC32C();
         for (int i = last.at() + 6; i < written; i++) {
             crc.update(bytes[i]);
@@ -86,7 +86,7 @@ final class JournalLog {
                 return false;
             }
         }
-        // one with garbage for a length seems to reach over those that follow
+        // A corrupt length can also span intact fragments that follow.
         for (int at = last.at() + 1; at + HEADER < written; at++) {
             int length = length(bytes, at);
             if (length > 0 && at + HEADER + length <= written && isGood(bytes, at, length)) {
@@ -105,7 +105,7 @@ final class JournalLog {
                 int length = length(bytes, at);
                 boolean fits = at + HEADER + length <= end;
                 all.add(new Fragment(at, length, bytes[at + 6], fits && isGood(bytes, at, length)));
-                // where the next one begins is only known if this one's length is
+                // Without a valid length, the next fragment cannot be located in this block.
                 at = fits ? at + HEADER + length : end;
             }
             if (at < end && at + HEADER > end && end < block + BLOCK) {
@@ -123,7 +123,7 @@ final class JournalLog {
         return length(bytes, at) == 0 && bytes[at + 6] == 0;
     }
 
-    /** Of what a fragment holds. */
+    /** The length of a fragment's data. */
     private static int length(byte[] bytes, int at) {
         return Short.toUnsignedInt(log(bytes).getShort(at + 4));
     }
@@ -132,7 +132,7 @@ final class JournalLog {
         return log(bytes).getInt(at) == checksum(bytes, at + 6, 1 + length);
     }
 
-    /** @return whether all of it is good */
+    /** @return whether the whole log is intact */
     private static boolean read(byte[] bytes, List<byte[]> good) {
         boolean all = true;
         ByteArrayOutputStream begun = new ByteArrayOutputStream();
@@ -189,7 +189,7 @@ final class JournalLog {
         return masked(crc);
     }
 
-    /** As LevelDB stores it. */
+    /** The checksum in LevelDB's masked form. */
     private static int masked(CRC32C crc) {
         return Integer.rotateRight((int) crc.getValue(), 15) + 0xa282ead8;
     }

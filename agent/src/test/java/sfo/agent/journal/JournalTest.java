@@ -49,7 +49,7 @@ class JournalTest {
     }
 
     @Test
-    void aNewOneIsMadeAndMarkedAsOurs() {
+    void createsANewJournalWithItsOwner() {
         assertThat(Journal.check(data, "a", false)).isEmpty();
         assertThat(journal.resolve("OWNER")).hasContent("a");
         assertThat(data.resolve("native/libleveldbjni.so")).exists();
@@ -121,7 +121,7 @@ class JournalTest {
     /** A power cut in the middle of a write leaves part of it, or all of its length with zeros from somewhere on. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void tornAtAnyByteOfItsLastRecordAllEarlierEventsAreThere(boolean zeros) throws IOException {
+    void aTornLastRecordLosesNoEarlierEvent(boolean zeros) throws IOException {
         Journal.check(data, "a", false);
         write(EVENTS);
         Path log = newest(".log");
@@ -150,7 +150,7 @@ class JournalTest {
     }
 
     @Test
-    void aFlippedByteIsNeverSkippedInSilenceNorTakenForGood() throws IOException {
+    void aFlippedBitIsAlwaysReportedAndNeverReplayed() throws IOException {
         Journal.check(data, "a", false);
         write(EVENTS);
         Path log = newest(".log");
@@ -161,9 +161,8 @@ class JournalTest {
             restore(before);
             byte[] flipped = whole.clone();
             flipped[at] ^= (byte) (1 << (at % 8));
-            // a file that an agent had open when it died ends with zeros; without them, LevelDB takes a last record
-            // that
-            // claims to be longer for one that was never finished
+            // The log of a crashed agent ends with zeros. Without them, LevelDB treats a last record with an excessive
+            // length as an incomplete write.
             boolean last = at >= end - recordBytes(EVENTS - 1);
             Files.write(log, last ? Arrays.copyOf(flipped, flipped.length + 4096) : flipped);
             Optional<JournalRepair> repaired = Journal.check(data, "a", false);
@@ -173,9 +172,9 @@ class JournalTest {
         }
     }
 
-    /** Larger than a block of the log, which has them in fragments. */
+    /** The records are larger than a log block, so they are split into fragments. */
     @Test
-    void oneOfSeveralBlocksIsNeverFinishedWhereverItIsTorn() throws IOException {
+    void dropsATornMultiBlockRecordWithoutReportingDamage() throws IOException {
         Journal.check(data, "a", false);
         try (DB db = JniDBFactory.factory.open(journal.toFile(), new Options())) {
             for (int i = 0; i < 3; i++) {
@@ -195,9 +194,9 @@ class JournalTest {
         }
     }
 
-    /** Its length says that it reaches beyond all that follows: that is no record that was never finished. */
+    /** A corrupt length that reaches past the end of the log must not be mistaken for an incomplete write. */
     @Test
-    void garbageInTheMiddleIsDamageWhateverItSaysOfItself() throws IOException {
+    void garbageInTheMiddleOfTheLogIsDamage() throws IOException {
         Journal.check(data, "a", false);
         write(EVENTS);
         Path log = newest(".log");
@@ -217,7 +216,7 @@ class JournalTest {
     }
 
     @Test
-    void whatIsKeptOfADamagedLogIsWholeHoweverLarge() throws IOException {
+    void aRepairKeepsIntactMultiBlockRecords() throws IOException {
         Journal.check(data, "a", false);
         byte[] large = new byte[100_000];
         new Random(7).nextBytes(large);
@@ -257,7 +256,10 @@ class JournalTest {
         return events;
     }
 
-    /** LevelDB's: checksum, length and type; sequence and count; type, key and value with their lengths. */
+    /**
+     * The size of a LevelDB record: checksum, length and type; sequence and count; type, key and value with their
+     * lengths.
+     */
     private static int recordBytes(int event) {
         return 7 + 12 + 1 + 1 + key(event).length + 1 + ("event " + event).length();
     }
@@ -280,7 +282,7 @@ class JournalTest {
         return files;
     }
 
-    /** To what it was, with no word of a repair. */
+    /** Restores the files, and removes all traces of a repair. */
     private void restore(Map<Path, byte[]> files) throws IOException {
         Journal.acknowledgeRepair(data);
         try (Stream<Path> all = Files.walk(data)) {
@@ -296,10 +298,10 @@ class JournalTest {
     }
 
     @Test
-    void aDamagedOneOfWhichNoCopyCanBeKeptIsLeftAsItIs() throws IOException {
+    void doesNotRepairAJournalThatCannotBeCopied() throws IOException {
         Path log = damagedLog();
         byte[] damaged = Files.readAllBytes(log);
-        // stands for a full disk
+        // Makes the copy fail, as a full disk would.
         Files.createSymbolicLink(journal.resolve("nowhere"), data.resolve("is nothing"));
 
         assertThatThrownBy(() -> Journal.check(data, "a", false))
@@ -315,7 +317,7 @@ class JournalTest {
     }
 
     @Test
-    void aFlippedBitInATableStopsTheStartWithTheWayOut() throws IOException {
+    void aFlippedBitInATableRefusesTheStartWithARemedy() throws IOException {
         Journal.check(data, "a", false);
         write(200);
         // opened again, the log becomes a table
@@ -337,7 +339,7 @@ class JournalTest {
     }
 
     @Test
-    void aTableThatIsGoneIsDamageToo() throws IOException {
+    void repairsAMissingManifest() throws IOException {
         Journal.check(data, "a", false);
         write(10);
         Files.delete(newest("MANIFEST-"));
@@ -347,7 +349,7 @@ class JournalTest {
     }
 
     @Test
-    void whatMayServeIsNoWitnessByTheSameJournalAndAWitnessMayComeToServe() {
+    void aWitnessCanBecomeAMemberButNotTheReverse() {
         Journal.check(data, "w", true);
         assertThat(Journal.check(data, "w", true)).isEmpty();
         assertThat(Journal.check(data, "w", false)).isEmpty();
@@ -358,7 +360,7 @@ class JournalTest {
     }
 
     @Test
-    void anotherAppliancesIsLeftAlone() throws IOException {
+    void refusesAnotherAppliancesJournal() throws IOException {
         Journal.check(data, "b", false);
         write(1);
         assertThatThrownBy(() -> Journal.check(data, "a", false))
@@ -369,7 +371,7 @@ class JournalTest {
     }
 
     @Test
-    void oneThatNobodyOwnsIsLeftAlone() throws IOException {
+    void refusesAJournalWithoutAnOwner() throws IOException {
         Journal.check(data, "a", false);
         Files.delete(journal.resolve("OWNER"));
         assertThatThrownBy(() -> Journal.check(data, "a", false))
@@ -378,7 +380,7 @@ class JournalTest {
     }
 
     @Test
-    void oneThatIsInUseStopsTheStart() throws IOException {
+    void refusesAJournalThatIsInUse() throws IOException {
         Journal.check(data, "a", false);
         try (DB used = JniDBFactory.factory.open(journal.toFile(), new Options())) {
             assertThat(used).isNotNull();
