@@ -17,7 +17,7 @@ import sfo.protocol.model.BackupRef;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Inventory;
 
-/** What is known of every config backup that is kept on this appliance's disk, good or bad, by appliance and number. */
+/** An in-memory index of the valid and damaged config backups on this appliance's disk. */
 final class BackupIndex {
     private final Map<String, TreeMap<BackupRef, Kept>> index = new HashMap<>();
 
@@ -56,7 +56,7 @@ final class BackupIndex {
         return BackupRules.newestGood(of(appliance));
     }
 
-    /** @throws BadBackup that names those that there are, if there is no good one by that number */
+    /** @throws BadBackup with the available numbers, if no valid backup has this one */
     BackupRef find(String appliance, long sequence) throws BadBackup {
         return of(appliance).stream()
                 .filter(k -> k.good() && k.ref().sequence() == sequence)

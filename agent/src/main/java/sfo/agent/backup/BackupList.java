@@ -9,11 +9,11 @@ import sfo.agent.rules.backup.BackupRules.Kept;
 import sfo.protocol.control.Views.BackupView;
 import sfo.protocol.peer.BackupMessage;
 
-/** What is kept, as operators are shown it: by appliance, the newest first, those kept here before those at peers. */
+/** Builds the operator's list of backups: by appliance, newest first, and local copies before those on peers. */
 final class BackupList {
     private BackupList() {}
 
-    /** @param fault why the last attempt to make one failed; empty if it did not */
+    /** @param fault why the last backup attempt failed; empty if it succeeded */
     static List<BackupView> of(
             String self, List<Kept> here, List<BackupSender.State> peers, String fault, Instant now) {
         List<BackupView> views = new ArrayList<>();

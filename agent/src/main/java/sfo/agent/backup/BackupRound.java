@@ -16,7 +16,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import sfo.protocol.model.BackupRef;
 
-/** Waits until one backup is at each peer, or it is known that it won't be; answers once, and ends. */
+/** Waits until each peer has stored a backup, refused it or timed out. Then replies once and stops. */
 final class BackupRound extends AbstractBehavior<BackupRound.Command> {
     private final BackupRef ref;
     private final Set<String> asked;
@@ -34,7 +34,7 @@ final class BackupRound extends AbstractBehavior<BackupRound.Command> {
 
     private record TimeUp() implements Command {}
 
-    /** {@code states} is what is known already, {@code asked} every peer. */
+    /** {@code asked} names all peers, and {@code states} holds their last known states. */
     static Behavior<Command> create(
             BackupRef ref,
             Map<String, BackupSender.State> states,
@@ -59,7 +59,7 @@ final class BackupRound extends AbstractBehavior<BackupRound.Command> {
         this.pace = pace;
         this.replyTo = replyTo;
         this.states = new HashMap<>(states);
-        // a little later than the links' own probe ends, so that what it found is known
+        // Fire just after the senders' own probes time out, so that their results have arrived.
         timers.startSingleTimer(new Probed(), pace.answer().plus(pace.answer().dividedBy(4)));
         timers.startSingleTimer(new TimeUp(), pace.round());
         if (asked.isEmpty()) {

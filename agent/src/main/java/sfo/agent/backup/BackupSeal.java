@@ -52,8 +52,8 @@ final class BackupSeal {
     }
 
     /**
-     * What is wrong with signature or certificate, if anything. The certificate's dates are not looked at: a backup
-     * has to outlive them, and an appliance whose clock battery died must still be one to fail over from.
+     * Why the signature or certificate is invalid, if it is. The certificate's dates are ignored: a backup must stay
+     * usable after they expire, and an appliance's wrong clock must not block a failover.
      */
     Optional<String> fault(ConfigBackup backup, String appliance) {
         return fault(backup, appliance, false);
@@ -94,7 +94,7 @@ final class BackupSeal {
             signer.verify(authority.getPublicKey());
             return signer.getIssuerX500Principal().equals(authority.getSubjectX500Principal());
         } catch (GeneralSecurityException e) {
-            // the answer, not an error: another authority's key does not verify it
+            // Expected if another authority issued the certificate.
             return false;
         }
     }

@@ -25,7 +25,7 @@ import sfo.protocol.peer.BackupMessage;
 /** Makes sure that one peer has the newest backup of this appliance; {@link PeerInbox} receives that of the peer. It finds the peer by address, and keeps comparing what the peer reports with what it should hold, so lost messages and restarts do no harm. */
 final class BackupSender extends AbstractBehavior<BackupSender.Command> {
     private static final int CHUNK = 64 << 10;
-    /** A delivery that is not confirmed for so long, by a peer that answers, is begun anew. */
+    /** A delivery restarts if a responding peer does not confirm it within this time. */
     private static final Duration STALLED = Duration.ofMinutes(5);
 
     private final String self;
@@ -51,10 +51,10 @@ final class BackupSender extends AbstractBehavior<BackupSender.Command> {
 
     sealed interface Command {}
 
-    /** This is the newest; see that the peer has it. */
+    /** Names the newest backup, which the peer must receive. */
     record Want(BackupHeader header) implements Command {}
 
-    /** Find out now whether the peer answers; the state is told again when that is known. */
+    /** Checks now whether the peer responds, and then reports its state. */
     record Probe() implements Command {}
 
     private record FromPeer(BackupMessage message) implements Command {}
@@ -72,10 +72,10 @@ final class BackupSender extends AbstractBehavior<BackupSender.Command> {
     private record ProbeOver(long since) implements Command {}
 
     /**
-     * What is known of the peer.
+     * The last known state of the peer.
      *
-     * @param holds the newest of ours that is verified and on its disk, as it said last
-     * @param refused the last that it did not store, and why
+     * @param holds the newest of our backups that it has verified and stored
+     * @param refused the last backup that it rejected, with the reason
      */
     record State(
             String peer,
@@ -83,7 +83,7 @@ final class BackupSender extends AbstractBehavior<BackupSender.Command> {
             Optional<BackupMessage.Copy> holds,
             Optional<BackupMessage.Refused> refused) {
 
-        /** This one or a later one. */
+        /** Whether the peer has this backup or a later one. */
         boolean has(BackupRef ref) {
             return holds.isPresent()
                     && new BackupRef(
@@ -194,7 +194,7 @@ final class BackupSender extends AbstractBehavior<BackupSender.Command> {
             producer = startProducer();
         }
         if (!inFlight && supply.isEmpty() && since(sentAt).compareTo(pace.silent()) > 0) {
-            // its answer to our offer was lost
+            // The reply to our offer was lost.
             offered = Optional.empty();
         }
         return pump();
@@ -270,7 +270,9 @@ final class BackupSender extends AbstractBehavior<BackupSender.Command> {
         return pump();
     }
 
-    /** Sends what is due: one message at a time, so that a peer that was away gets the newest and not all since. */
+    /**
+     * Sends the next message. Only one is in flight, so a returning peer gets the newest backup instead of a backlog.
+     */
     private Behavior<Command> pump() {
         if (wanted.isEmpty() || next.isEmpty() || inFlight) {
             return this;

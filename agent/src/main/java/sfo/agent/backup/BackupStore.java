@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
 import sfo.protocol.model.BackupRef;
 
 /**
- * Backups as plain files: {@code APPLIANCE/EPOCH-SEQUENCE.json}. A file is whole or not there: written aside, fsynced,
- * renamed, its folder fsynced. A bad one becomes {@code .bad}, with its reason beside it in {@code .why}.
+ * Stores backups atomically and durably as {@code APPLIANCE/EPOCH-SEQUENCE.json}. A damaged file is renamed to {@code
+ * .bad}, with the reason in a {@code .why} file.
  */
 final class BackupStore {
     private static final Logger LOG = LoggerFactory.getLogger(BackupStore.class);
@@ -41,7 +41,7 @@ final class BackupStore {
         makeFolder(folder.resolve(PINS));
     }
 
-    /** All that is there. What a crash left half written is set aside first. */
+    /** Lists all backups, after setting aside any file that a crash left incomplete. */
     List<Entry> list() throws IOException {
         List<Entry> entries = new ArrayList<>();
         for (Path appliance : children(folder)) {
@@ -62,7 +62,7 @@ final class BackupStore {
         return Files.readAllBytes(file(ref, "json"));
     }
 
-    /** When this returns, it is on disk; when it throws, what was there before still is. */
+    /** Writes durably. A failure leaves the existing backups unchanged. */
     void write(BackupRef ref, byte[] text) throws IOException {
         Path target = file(ref, "json");
         makeFolder(parent(target));
@@ -82,7 +82,7 @@ final class BackupStore {
         sync(parent(file(ref, "json")));
     }
 
-    /** From now on {@code ref} is not deleted, until {@link #release}. */
+    /** Protects {@code ref} from deletion until {@link #release}. */
     void hold(String saga, BackupRef ref) throws IOException {
         Path pin = folder.resolve(PINS).resolve(saga);
         String text = ref.appliance() + " " + ref.epoch() + " " + ref.sequence() + "\n";
@@ -93,7 +93,7 @@ final class BackupStore {
         Files.deleteIfExists(folder.resolve(PINS).resolve(saga));
     }
 
-    /** What open sagas refer to, by saga. */
+    /** The protected backups, by saga. */
     Map<String, BackupRef> held() throws IOException {
         Map<String, BackupRef> held = new HashMap<>();
         for (Path pin : children(folder.resolve(PINS))) {
@@ -159,7 +159,7 @@ final class BackupStore {
         sync(parent(target));
     }
 
-    /** On a full disk the half file would take the room that the next attempt needs. */
+    /** On a full disk, the partial file would take the space that the next attempt needs. */
     private static void deleteHalf(Path aside, IOException cause) {
         try {
             Files.deleteIfExists(aside);
@@ -175,7 +175,7 @@ final class BackupStore {
         }
     }
 
-    /** A rename is on disk only when its folder is. */
+    /** A rename is durable only after its directory is synced. */
     private static void sync(Path directory) throws IOException {
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);

@@ -11,8 +11,8 @@ import sfo.protocol.json.Json;
 import sfo.protocol.model.ConfigBackup;
 
 /**
- * A config backup as a file: five lines, each a JSON value, so that any tool reads it: header, signature, certificate,
- * payload, and the checksum of all before. The last line ends the file; without it the file is torn.
+ * The file format of a config backup. It has five lines of JSON: header, signature, certificate, payload, and the
+ * checksum of the first four. A file without the last line is truncated.
  */
 final class BackupText {
     private static final int LINES = 5;
@@ -25,7 +25,7 @@ final class BackupText {
         return (body + Json.text(BackupParts.sha256(body)) + "\n").getBytes(StandardCharsets.UTF_8);
     }
 
-    /** @throws BadBackup if a byte is missing or another than the one that was written */
+    /** @throws BadBackup if the file is truncated or corrupt */
     static ConfigBackup read(byte[] file) throws BadBackup {
         List<Integer> ends = new ArrayList<>();
         for (int i = 0; i < file.length; i++) {

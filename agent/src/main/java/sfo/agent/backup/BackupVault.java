@@ -32,11 +32,11 @@ import sfo.protocol.model.Inventory;
 import sfo.protocol.peer.BackupMessage;
 
 /**
- * All config backups on this appliance's disk: its own, and its peers'. Carries {@link BackupRules} out on a
- * {@link BackupStore}; every method reads or writes files, so it belongs on a thread that may wait, one at a time.
+ * Manages this appliance's own config backups and those of its peers, by applying {@link BackupRules} to a {@link
+ * BackupStore}. The methods block on file I/O and are not thread-safe.
  */
 final class BackupVault {
-    /** An age of this many intervals is told to the operator. */
+    /** A backup that is older than this many intervals causes a warning. */
     private static final int OLD = 3;
 
     private static final Logger LOG = LoggerFactory.getLogger(BackupVault.class);
@@ -51,7 +51,7 @@ final class BackupVault {
 
     private record Loaded(BackupHeader header, ConfigBackup backup, Inventory inventory) {}
 
-    /** Reads and checks all that is there. {@code changed} is told of each appliance's newest good one. */
+    /** Verifies all stored backups. {@code changed} receives each appliance's newest valid one. */
     BackupVault(Settings settings, Clock clock, Consumer<Backups.NewestGood> changed) throws IOException {
         this.settings = settings;
         this.clock = clock;
@@ -66,11 +66,11 @@ final class BackupVault {
     }
 
     /**
-     * A backup of {@code inventory}, signed and on disk.
+     * Signs and stores a backup of {@code inventory}.
      *
-     * @param always also if nothing changed since the last one
+     * @param always whether to do so even if nothing has changed
      * @param atPeers see {@link BackupRules#next}
-     * @return empty if nothing changed
+     * @return empty if no backup was needed
      */
     Optional<BackupHeader> make(Inventory inventory, boolean always, Optional<BackupRef> atPeers)
             throws IOException, BadBackup {
@@ -102,7 +102,7 @@ final class BackupVault {
         return Optional.of(header);
     }
 
-    /** The newest good one of this appliance's own. */
+    /** This appliance's newest valid backup. */
     Optional<BackupHeader> newestOwn() throws IOException, BadBackup {
         Optional<Kept> newest = index.newestGood(self());
         return newest.isEmpty()
@@ -110,17 +110,17 @@ final class BackupVault {
                 : Optional.of(load(newest.get().ref()).header());
     }
 
-    /** Whether a copy at a peer tells that this appliance lost backups of its own. */
+    /** Whether a peer's copy shows that this appliance has lost some of its own backups. */
     boolean wasSetBack(BackupRef atPeer, String sha256) {
         return BackupRules.wasSetBack(atPeer, sha256, index.of(self()));
     }
 
-    /** The newest good one of {@code appliance} here. */
+    /** The newest valid backup of {@code appliance} that is stored here. */
     Optional<Kept> newest(String appliance) {
         return index.newestGood(appliance);
     }
 
-    /** Which parts of an offered backup are not here already; empty if the whole backup is. */
+    /** The positions of an offered backup's missing parts; empty if the backup is already stored. */
     Optional<List<Integer>> lacking(String peer, String offered) throws IOException, BadBackup {
         BackupHeader header = headerOf(peer, offered);
         if (holds(header)) {
@@ -129,7 +129,7 @@ final class BackupVault {
         return Optional.of(BackupParts.lacking(header.parts(), known(peer).keySet()));
     }
 
-    /** Puts together, checks and stores a peer's backup; when this returns, it is on disk. */
+    /** Assembles, verifies and durably stores a peer's backup. */
     void receive(String peer, BackupMessage.Parts received) throws IOException, BadBackup {
         BackupHeader header = headerOf(peer, received.header());
         if (holds(header)) {
@@ -142,7 +142,7 @@ final class BackupVault {
         keep(new ConfigBackup(received.header(), received.signature(), received.certificate(), payload));
     }
 
-    /** What a peer asked for, of a backup of this appliance's own. */
+    /** The parts of one of our backups that a peer has requested. */
     BackupMessage.Parts supply(BackupRef ref, List<Integer> wanted) throws IOException, BadBackup {
         Loaded loaded = loadIfKept(ref);
         ConfigBackup backup = loaded.backup();
@@ -155,7 +155,7 @@ final class BackupVault {
                 ref.epoch(), ref.sequence(), backup.header(), backup.signature(), backup.certificate(), supplied);
     }
 
-    /** Reads and checks every file again. What is bad is set aside and told; what is good stays. */
+    /** Verifies every file again. Damaged backups are set aside and reported. */
     Backups.Verified verify() {
         List<String> bad = new ArrayList<>();
         int checked = 0;
@@ -236,7 +236,7 @@ final class BackupVault {
         return ref;
     }
 
-    /** Whether it was held. */
+    /** Returns whether the saga had protected a backup. */
     boolean release(String saga) throws IOException {
         store.release(saga);
         return inUse.remove(saga) != null;
@@ -257,7 +257,10 @@ final class BackupVault {
         }
     }
 
-    /** Whether the newest good one here is this one; something older, or another by the same name, is refused. */
+    /**
+     * Whether this backup is already the newest valid one. Throws if it is older, or has the same number but other
+     * content.
+     */
     private boolean holds(BackupHeader received) throws BadBackup {
         Optional<Kept> newest = newest(received.appliance());
         if (newest.isPresent()
@@ -281,7 +284,7 @@ final class BackupVault {
         return header;
     }
 
-    /** By checksum, the parts of what is here of that appliance: of its newest good one. */
+    /** The parts of the appliance's newest valid backup, by checksum. */
     private Map<String, String> known(String appliance) throws IOException {
         Map<String, String> texts = new HashMap<>();
         Optional<Kept> newest = index.newestGood(appliance);
@@ -291,7 +294,7 @@ final class BackupVault {
                 BackupParts.split(loaded.backup().payload(), loaded.header().parts())
                         .forEach(part -> texts.put(BackupParts.sha256(part), part));
             } catch (BadBackup e) {
-                // set aside and told by load; the next older one does as well
+                // load has set it aside and reported it. Try the next older backup.
                 newest = index.newestGood(appliance);
             }
         }
@@ -306,7 +309,7 @@ final class BackupVault {
         return load(ref);
     }
 
-    /** Reads a file that was good; one that no longer is, is set aside before this throws. */
+    /** Reads and verifies a backup. If it is damaged, sets it aside and throws. */
     private Loaded load(BackupRef ref) throws IOException, BadBackup {
         try {
             byte[] file = store.read(ref);
@@ -324,7 +327,7 @@ final class BackupVault {
         }
     }
 
-    /** Reads it again; what is wrong with it, if anything. */
+    /** Verifies a backup again, and returns any error. */
     private Optional<String> check(BackupRef ref) {
         try {
             Loaded loaded = load(ref);

@@ -27,8 +27,8 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.peer.BackupMessage;
 
 /**
- * Makes a config backup on every change of the inventory and from time to time, sees that each peer has it, keeps the
- * peers', and checks all of them again and again. What fails is answered as {@code StatusReply.error} with the reason.
+ * Backs up the configuration periodically and on every change, replicates it to the peers, stores their backups, and
+ * verifies all of them regularly. A failed request is answered with {@code StatusReply.error}.
  */
 public final class Backups extends AbstractBehavior<Backups.Command> {
     private final Settings settings;
@@ -47,16 +47,16 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
 
     public sealed interface Command {}
 
-    /** What this appliance has now. Told at the start and after each change; the first one starts the timer's. */
+    /** The current inventory, sent at startup and after each change. Periodic backups begin after the first. */
     public record InventoryChanged(Inventory inventory) implements Command {}
 
     /** An appliance was added to the peers in the settings. */
     public record PeerAdded() implements Command {}
 
-    /** Makes one now; answered when each peer has it, refuses it or can't be reached. */
+    /** Makes a backup now. Replies when each peer has stored it, refused it or proved unreachable. */
     public record BackupNow(ActorRef<StatusReply<Sent>> replyTo) implements Command {}
 
-    /** All that is known: kept here, and of this appliance's own at its peers. */
+    /** Lists the backups stored here, and the peers' copies of this appliance's backups. */
     public record ListAll(ActorRef<StatusReply<List<BackupView>>> replyTo) implements Command {}
 
     public record Show(String appliance, long sequence, ActorRef<StatusReply<Inventory>> replyTo) implements Command {}
@@ -68,7 +68,7 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
     /** Verifies an exported backup. With {@code trustSigner}, its certificate may come from any authority. */
     public record Read(String text, boolean trustSigner, ActorRef<StatusReply<Inventory>> replyTo) implements Command {}
 
-    /** What differs, a line each; no lines if nothing does. */
+    /** Compares two backups, with one line per difference. */
     public record Diff(String appliance, long before, long after, ActorRef<StatusReply<List<String>>> replyTo)
             implements Command {}
 
@@ -81,10 +81,10 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
     /** An open saga refers to this backup: it is kept until {@link Release}, also over restarts. */
     public record Hold(String saga, BackupRef ref, ActorRef<StatusReply<BackupRef>> replyTo) implements Command {}
 
-    /** The saga has ended. Unknown ones are no error. */
+    /** Ends a {@link Hold}. An unknown saga is ignored. */
     public record Release(String saga) implements Command {}
 
-    /** From now on {@code watcher} is told of each appliance's newest good backup: at once, and when it changes. */
+    /** Subscribes to each appliance's newest valid backup. The current ones are sent at once. */
     public record Watch(ActorRef<NewestGood> watcher) implements Command {}
 
     public record Sent(BackupRef ref, List<Outcome> outcomes) {}
@@ -97,24 +97,24 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
 
     public record Outcome(String peer, Fate fate, String detail) {}
 
-    /** @param bad those that were good before and no longer are, with the reason */
+    /** @param bad the newly damaged backups, each with the reason */
     public record Verified(int checked, List<String> bad) {}
 
     /**
-     * @param ref empty if there is no backup to fail over from; then {@code reasons} says why
-     * @param reasons what to know of it: too old, from a former lineage, a newer one is bad
+     * @param ref empty if no backup is usable for a failover
+     * @param reasons why there is none; or warnings that it is old, from an earlier epoch, or older than a damaged one
      */
     public record Found(
             Optional<BackupRef> ref, Optional<Duration> age, Optional<Inventory> inventory, List<Reason> reasons) {}
 
-    /** @param newest empty if none of that appliance's is good any more */
+    /** @param newest empty if the appliance has no valid backup left */
     public record NewestGood(String appliance, Optional<Kept> newest) {}
 
     /**
-     * @param hello how often peers are greeted
-     * @param silent after which time without a word a peer counts as unreachable; also how often an offer is repeated
-     * @param answer how long {@link BackupNow} waits for a sign of life of a peer
-     * @param round how long it waits for a peer that lives
+     * @param hello the interval between hello messages
+     * @param silent the silence after which a peer is unreachable; also the interval for repeating an offer
+     * @param answer how long {@link BackupNow} waits for any response from a peer
+     * @param round how long it waits for a responding peer to store the backup
      */
     public record Pace(Duration hello, Duration silent, Duration answer, Duration round) {
         public static final Pace USUAL =
@@ -142,10 +142,10 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
 
     private record RoundOver(ActorRef<BackupRound.Command> round) implements Command {}
 
-    /** A task for the log: it went well ({@code text} is empty), or not. */
+    /** The result of a background task: an error to log, or empty. */
     private record Logged(String text) implements Command {}
 
-    /** Under the same path on every appliance: links find one another by it. */
+    /** Spawn it under the same path on every appliance, because the senders address each other by path. */
     public static Behavior<Command> create(Settings settings) {
         return create(settings, Pace.USUAL, Clock.systemUTC());
     }
@@ -219,7 +219,7 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
                 .build();
     }
 
-    /** What is on disk is offered to the peers before anything changes. */
+    /** Offers the newest stored backup to the peers, without waiting for a change. */
     private Behavior<Command> onStart() {
         getContext()
                 .pipeToSelf(
@@ -294,7 +294,7 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
         return this;
     }
 
-    /** A peer keeps a later one than this appliance has: its disk was lost or set back. It begins a lineage above. */
+    /** Starts a new epoch, because a peer's later backup shows that this appliance's disk was lost or rolled back. */
     private Behavior<Command> onSetBack(SetBack message) {
         if (atPeers.isEmpty() || atPeers.get().compareTo(message.atPeer()) < 0) {
             atPeers = Optional.of(message.atPeer());

@@ -15,7 +15,7 @@ import java.util.Optional;
 import sfo.agent.rules.backup.BackupRules.Kept;
 import sfo.protocol.peer.BackupMessage;
 
-/** Takes one peer's backups. A delivery is confirmed when what it brought is verified and on disk, or is refused. */
+/** Receives one peer's backups. A delivery is confirmed only after it has been verified and stored, or refused. */
 final class PeerInbox extends AbstractBehavior<PeerInbox.Command> {
     private final String peer;
     private final ActorSelection wire;
@@ -25,10 +25,10 @@ final class PeerInbox extends AbstractBehavior<PeerInbox.Command> {
     sealed interface Command {}
 
     /**
-     * The peer's link is there and wants to know what is held.
+     * The peer's sender asks which backup is stored here.
      *
-     * @param producer where its deliveries come from
-     * @param fresh whether it is another one than before, or was silent: what is unconfirmed is asked for again
+     * @param producer the source of its deliveries
+     * @param fresh whether the sender is new or was unreachable, so that unconfirmed deliveries are requested again
      */
     record Hello(String producer, boolean fresh) implements Command {}
 
@@ -39,7 +39,7 @@ final class PeerInbox extends AbstractBehavior<PeerInbox.Command> {
 
     private record Failed(String reason) implements Command {}
 
-    /** {@code wire} is where the peer's link takes small messages. */
+    /** {@code wire} addresses the peer's sender, for messages that need no reliable delivery. */
     static Behavior<Command> create(String peer, ActorSelection wire, SerialVault vault) {
         return Behaviors.setup(context -> new PeerInbox(context, peer, wire, vault));
     }
@@ -101,7 +101,7 @@ final class PeerInbox extends AbstractBehavior<PeerInbox.Command> {
         return this;
     }
 
-    /** What fails is a refusal, followed by what is held instead. */
+    /** If the work fails, replies with a refusal and then with the backup that is stored. */
     private void handle(
             long epoch,
             long sequence,

@@ -8,11 +8,14 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import sfo.agent.rules.backup.BadBackup;
 
-/** The way of actors to the {@link BackupVault}: one piece of work at a time, in order, on threads that may wait. */
+/**
+ * Gives actors asynchronous access to the {@link BackupVault}. Tasks run one at a time, in order, on a blocking
+ * executor.
+ */
 final class SerialVault {
     private final Executor blocking;
     private final Opening opening;
-    /** Touched by the work alone, which runs one after the other. */
+    /** Needs no lock, because only the serialized tasks use it. */
     private @Nullable BackupVault vault;
 
     private CompletableFuture<?> last = CompletableFuture.completedFuture(null);
@@ -30,7 +33,7 @@ final class SerialVault {
         this.opening = opening;
     }
 
-    /** Fails with what the work threw; a vault that can't be opened is tried again each time. */
+    /** Fails with the task's exception. If the vault cannot be opened, the next task tries again. */
     synchronized <T> CompletionStage<T> ask(Work<T> work) {
         CompletableFuture<T> next = last.handleAsync((done, failed) -> run(work), blocking);
         last = next;

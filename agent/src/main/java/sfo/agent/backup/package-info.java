@@ -1,4 +1,4 @@
-/** Config backups: made, sent, received, verified, kept. */
+/** Creates, replicates, verifies and stores config backups. */
 @NullMarked
 package sfo.agent.backup;
 

@@ -13,18 +13,18 @@ import java.util.function.Function;
 import sfo.config.load.Settings;
 import sfo.protocol.model.Inventory;
 
-/** An actor system with nothing but {@link Backups}, in no cluster: links need none. */
+/** An actor system with only {@link Backups}. It joins no cluster, because the senders need none. */
 final class Appliance implements AutoCloseable {
     static final Backups.Pace PACE = new Backups.Pace(
             Duration.ofMillis(200), Duration.ofMillis(1500), Duration.ofMillis(800), Duration.ofSeconds(30));
-    /** Gives a round up soon, where a peer is heard and yet gets nothing. */
+    /** Has a short timeout for a peer that responds but receives no backup. */
     static final Backups.Pace HURRIED =
             new Backups.Pace(PACE.hello(), PACE.silent(), PACE.answer(), Duration.ofSeconds(3));
 
     private final ActorTestKit kit;
     final ActorRef<Backups.Command> backups;
 
-    /** @param port where it listens, if that is not where it is reached */
+    /** @param port the bind port, which can differ from the advertised one */
     Appliance(Settings settings, int port, Backups.Pace pace) {
         Config config = ConfigFactory.parseString(
                         """

@@ -28,7 +28,7 @@ import sfo.protocol.model.Inventory;
 import sfo.protocol.model.Reason;
 import sfo.protocol.peer.BackupMessage;
 
-/** I8 only good backups: on disk, and from disk. */
+/** Tests I8: only valid backups are stored and loaded. */
 @Timeout(60)
 class BackupVaultTest {
     private static final Clock NOON = Clock.fixed(Instant.parse("2026-11-22T12:00:00Z"), ZoneOffset.UTC);
@@ -80,7 +80,7 @@ class BackupVaultTest {
     }
 
     @Test
-    void aFailoverGoesByTheNextOlderOneWhereTheNewestTurnsOutBad() throws Exception {
+    void aFailoverFallsBackIfTheNewestBackupIsDamaged() throws Exception {
         BackupVault own = open("a");
         BackupRef older = own.make(FIRST, false, Optional.empty()).orElseThrow().ref();
         BackupRef newer =
@@ -108,7 +108,7 @@ class BackupVaultTest {
     }
 
     @Test
-    void tornAtAnyByteIsFound() throws Exception {
+    void detectsTruncationAtAnyByte() throws Exception {
         BackupRef ref =
                 open("a").make(FIRST, false, Optional.empty()).orElseThrow().ref();
         byte[] whole = Files.readAllBytes(file(ref));
@@ -128,7 +128,7 @@ class BackupVaultTest {
     }
 
     @Test
-    void whatACrashLeftHalfWrittenIsSetAsideAndReported() throws Exception {
+    void setsAsideAndReportsAPartiallyWrittenFile() throws Exception {
         BackupRef ref =
                 open("a").make(FIRST, false, Optional.empty()).orElseThrow().ref();
         Path half = file(ref).resolveSibling(ref.epoch() + "-2.tmp");
@@ -141,7 +141,7 @@ class BackupVaultTest {
     }
 
     @Test
-    void everySignatureButTheAppliancesOwnIsRefusedAndTheOldOneStays() throws Exception {
+    void refusesForeignSignaturesAndKeepsThePreviousBackup() throws Exception {
         BackupVault keeper = open("b");
         BackupVault sender = open("a", "a", pki);
         BackupRef good = send(sender, keeper, FIRST);
@@ -179,7 +179,7 @@ class BackupVaultTest {
     }
 
     @Test
-    void onlyWhatChangedTravels() throws Exception {
+    void transfersOnlyChangedParts() throws Exception {
         BackupVault sender = open("a");
         BackupVault keeper = open("b");
         Inventory large = Samples.inventory("a", 500, Map.of("blob", Samples.text(1, 1 << 20)));
@@ -205,7 +205,7 @@ class BackupVaultTest {
     }
 
     @Test
-    void historyIsBoundedAndWhatASagaHoldsStaysOverARestart() throws Exception {
+    void historyIsBoundedAndAHeldBackupSurvivesARestart() throws Exception {
         BackupVault vault = open("a");
         BackupRef held =
                 vault.make(inventory(0), false, Optional.empty()).orElseThrow().ref();
@@ -226,7 +226,7 @@ class BackupVaultTest {
     }
 
     @Test
-    void whatDiffersIsReadable() throws Exception {
+    void diffListsEachChangedValue() throws Exception {
         BackupVault vault = open("a");
         vault.make(
                 Samples.inventory("a", List.of(Samples.share("films", 1, false)), Map.of("x", "1")),
@@ -246,7 +246,7 @@ class BackupVaultTest {
     }
 
     @Test
-    void aDiskThatWasSetBackBeginsALineageAboveItsPeers() throws Exception {
+    void aRolledBackDiskStartsAHigherEpoch() throws Exception {
         BackupVault keeper = open("b");
         BackupVault sender = open("a", "a", pki);
         send(sender, keeper, FIRST);

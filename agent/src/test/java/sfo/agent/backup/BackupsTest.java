@@ -29,7 +29,7 @@ import sfo.protocol.model.BackupRef;
 import sfo.protocol.model.Inventory;
 import sfo.testing.Ports;
 
-/** I8 only good backups, between two appliances: what is made on one is verified and on disk at the other. */
+/** Tests I8 between two appliances: each backup is verified and stored by the peer. */
 @Execution(ExecutionMode.CONCURRENT)
 @Timeout(90)
 class BackupsTest {
@@ -76,7 +76,7 @@ class BackupsTest {
     }
 
     @Test
-    void aChangeIsAtThePeerAndTheNewestIsTold() throws Exception {
+    void replicatesAChangeAndNotifiesWatchers() throws Exception {
         startA(RARELY, pki);
         startB();
         TestProbe<Backups.NewestGood> checks = b().kit().createTestProbe();
@@ -112,17 +112,17 @@ class BackupsTest {
     }
 
     @Test
-    void theTimerMakesANewOneThoughNothingChanged() throws Exception {
+    void backsUpPeriodicallyWithoutChanges() throws Exception {
         startA(new Settings.Backups(Duration.ofMillis(300), 3, Duration.ofMillis(300)), pki);
         startB();
         a().has(inventory(1));
         await().atMost(SOON).until(() -> newestAtB() >= 4);
-        // one content is one entry of the history, however often it was confirmed
+        // Consecutive backups with the same content leave one entry.
         assertThat(list(b())).hasSize(1);
     }
 
     @Test
-    void whatGoesBadOnDiskIsFoundByTheScheduleAndSentAgain() throws Exception {
+    void scheduledVerificationFindsDamageAndThePeerResends() throws Exception {
         startA(RARELY, pki);
         startB(new Settings.Backups(Duration.ofHours(1), 20, Duration.ofMillis(300)));
         a().has(inventory(1));
@@ -142,7 +142,7 @@ class BackupsTest {
                 .isEqualTo(1);
         assertThat(checks.receiveMessage(SOON).newest().orElseThrow().ref()).isEqualTo(ref);
         assertThat(b().<Inventory>ask(r -> new Backups.Show("a", 2, r))).isEqualTo(inventory(2));
-        // the bad one stays beside it, with its reason, and is not taken for the good one after a restart
+        // The damaged file and its reason remain, and do not hide the valid copy after a restart.
         assertThat(file.resolveSibling(ref.epoch() + "-2.bad")).hasBinaryContent(bytes);
         assertThat(file.resolveSibling(ref.epoch() + "-2.why")).isNotEmptyFile();
         b().close();
@@ -151,7 +151,7 @@ class BackupsTest {
     }
 
     @Test
-    void eachOfTwoPeersHasItAndOneThatIsAwayKeepsItFromNobody() throws Exception {
+    void anUnreachablePeerDoesNotDelayTheOthers() throws Exception {
         Settings.Peer toC = peer("c", portOfC);
         a = Optional.of(new Appliance(
                 Samples.settings(
@@ -185,7 +185,7 @@ class BackupsTest {
     }
 
     @Test
-    void fiveMegabytesMoveAndThenOnlyWhatChanged() throws Exception {
+    void sendsALargeBackupOnceAndThenOnlyChanges() throws Exception {
         startA(RARELY, pki);
         startB();
         Map<String, String> large = Map.of("blob", Samples.text(7, 5_000_000));
@@ -213,7 +213,7 @@ class BackupsTest {
     }
 
     @Test
-    void nowSaysWhoHasItAndWhoCannotBeReached() throws Exception {
+    void backupNowReportsTheOutcomeForEachPeer() throws Exception {
         startA(RARELY, pki);
         assertThatThrownBy(() -> a().<Backups.Sent>ask(Backups.BackupNow::new))
                 .hasMessageContaining("has not read its own configuration yet");
@@ -254,7 +254,7 @@ class BackupsTest {
     }
 
     @Test
-    void aWireThatIsCutInTheMiddleOfALargeOneAndMendedCarriesTheNewest() throws Exception {
+    void deliversTheNewestBackupAfterALinkFailsMidTransfer() throws Exception {
         startA(RARELY, pki, Appliance.HURRIED);
         startB();
         a().has(inventory(1));
@@ -285,7 +285,7 @@ class BackupsTest {
     }
 
     @Test
-    void aPeerThatEndsInTheMiddleOfALargeOneGetsItAfterItsRestart() throws Exception {
+    void deliversABackupAfterThePeerRestartsMidTransfer() throws Exception {
         startA(RARELY, pki);
         startB();
         a().has(inventory(1));
@@ -302,7 +302,7 @@ class BackupsTest {
     }
 
     @Test
-    void aStrangersSignatureIsRefusedAndTheOldOneStays() throws Exception {
+    void refusesAnotherAuthoritysSignatureAndKeepsThePreviousBackup() throws Exception {
         startA(RARELY, pki);
         startB();
         a().has(inventory(1));
@@ -323,7 +323,7 @@ class BackupsTest {
     }
 
     @Test
-    void aLostDiskBeginsANewLineageAbove() throws Exception {
+    void aLostDiskStartsAHigherEpoch() throws Exception {
         startA(RARELY, pki);
         startB();
         a().has(inventory(1));

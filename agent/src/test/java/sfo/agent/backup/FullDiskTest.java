@@ -25,7 +25,8 @@ class FullDiskTest {
     Path dir;
 
     @Test
-    void theOldOneStaysAndTheNextThatFitsIsKept() throws IOException, GeneralSecurityException, Exception {
+    void aFullDiskKeepsThePreviousBackupAndAcceptsASmallerOne()
+            throws IOException, GeneralSecurityException, Exception {
         try (SmallDisk disk = SmallDisk.in(dir, "size=256k")) {
             TestPki pki = new TestPki(dir.resolve("keys"), "authority");
             BackupVault vault =

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A wire to an appliance's port that counts what goes in, and that can be cut. */
+/** A TCP proxy in front of an appliance. It counts incoming bytes and can simulate a broken link. */
 final class Relay implements AutoCloseable {
     private final ServerSocket server;
     private final int target;
@@ -29,7 +29,7 @@ final class Relay implements AutoCloseable {
         return server.getLocalPort();
     }
 
-    /** Towards the appliance, since the start. */
+    /** The total sent to the appliance. */
     long bytes() {
         return bytes.get();
     }
@@ -39,7 +39,7 @@ final class Relay implements AutoCloseable {
         open.forEach(Relay::close);
     }
 
-    /** The same by itself, when so many more went towards the appliance. */
+    /** Breaks the link after this many further bytes to the appliance. */
     void cutAfter(long more) {
         last = bytes.get() + more;
     }
@@ -64,7 +64,7 @@ final class Relay implements AutoCloseable {
             try {
                 connect(server.accept());
             } catch (IOException e) {
-                // the wire was taken away
+                // The relay was closed.
                 return;
             }
         }
@@ -82,7 +82,7 @@ final class Relay implements AutoCloseable {
             start(() -> copy(from, to, bytes));
             start(() -> copy(to, from, new AtomicLong()));
         } catch (IOException e) {
-            // the appliance is not up: whoever connected sees that
+            // The appliance is down, so close the client's connection.
             close(from);
         }
     }
@@ -99,7 +99,7 @@ final class Relay implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            // an end of the connection is gone; the other one is told by closing it
+            // One end has disconnected. The other is closed below.
         } finally {
             close(from);
             close(to);

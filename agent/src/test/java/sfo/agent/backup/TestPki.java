@@ -14,7 +14,7 @@ import java.util.Base64;
 import java.util.HexFormat;
 import sfo.config.load.Settings;
 
-/** An authority of its own with certificates that it issued, written by hand: just enough DER for X.509. */
+/** A test CA that issues X.509 certificates with a minimal DER encoder. */
 final class TestPki {
     private static final byte[] SHA256_RSA = tlv(0x30, HexFormat.of().parseHex("06092a864886f70d01010b0500"));
 
