@@ -20,14 +20,14 @@ import sfo.protocol.model.BackupHeader.Part;
 public final class BackupParts {
     private static final int MIN = 4 << 10;
     private static final int MAX = 64 << 10;
-    /** 14 bits: parts of 16 KiB and a bit, on average. */
+    /** A 14-bit mask, which matches every 16 KiB on average. */
     private static final long CUT = 0x3fffL << 50;
 
     private static final long[] GEAR = gear();
 
     private BackupParts() {}
 
-    /** The texts whose concatenation is {@code payload}; no character is cut apart. */
+    /** Splits the payload into parts, never within a character. */
     public static List<String> cut(String payload) {
         byte[] bytes = payload.getBytes(StandardCharsets.UTF_8);
         List<String> parts = new ArrayList<>();
@@ -49,7 +49,7 @@ public final class BackupParts {
         return parts;
     }
 
-    /** A payload cut as its header says, whoever cut it, by whatever rule. */
+    /** Splits a payload by the part lengths in its header, independently of the algorithm that chose them. */
     public static List<String> split(String payload, List<Part> parts) {
         byte[] bytes = payload.getBytes(StandardCharsets.UTF_8);
         List<String> texts = new ArrayList<>();
@@ -66,7 +66,7 @@ public final class BackupParts {
         return parts.stream().map(p -> new Part(sha256(p), utf8Length(p))).toList();
     }
 
-    /** Positions of the parts that somebody who has {@code known} (checksums) lacks; each checksum once. */
+    /** The positions of the parts whose checksums are not in {@code known}. A repeated part is listed once. */
     public static List<Integer> lacking(List<Part> parts, Set<String> known) {
         List<Integer> lacking = new ArrayList<>();
         Set<String> seen = new HashSet<>(known);

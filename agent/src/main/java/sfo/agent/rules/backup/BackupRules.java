@@ -27,7 +27,7 @@ import sfo.protocol.model.ReasonCode;
 
 /** Decides which config backups are valid, which are retained, and which one a failover uses (I8). */
 public final class BackupRules {
-    /** Missing fields of an inventory are faults, unknown ones are a newer agent's. */
+    /** Rejects missing fields. Unknown fields are allowed, because a newer agent may add them. */
     private static final ObjectReader STRICT =
             Json.MAPPER.reader().with(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES);
 
@@ -36,29 +36,29 @@ public final class BackupRules {
     /**
      * A backup on this appliance's disk.
      *
-     * @param sha256 of its payload; empty for a bad one that can't be read
-     * @param groups that its inventory holds
-     * @param detail why it is not good; empty if it is
+     * @param sha256 the payload's checksum; empty if the backup is unreadable
+     * @param groups the groups in its inventory
+     * @param detail why it is invalid; empty if it is valid
      */
     public record Kept(
             BackupRef ref, Instant made, String sha256, long bytes, Set<String> groups, boolean good, String detail) {}
 
     /**
-     * The backup to fail over from, if there is one.
+     * The backup that a failover would use.
      *
-     * @param reasons why there is none, or what to know about the one that there is
+     * @param reasons why there is none, or warnings about the chosen one
      */
     public record Choice(Optional<Kept> backup, Optional<Duration> age, List<Reason> reasons) {}
 
-    /** What an appliance holds of a group under its claim; no definition if it holds nothing of it. */
+    /** A group's entry for the inventory. The definition is empty if this appliance does not own the group. */
     public record Holding(String group, Optional<GroupDefinition> definition, Claim claim) {}
 
     /**
-     * What a config backup says. Nothing as long as a group's journal was not read yet: by a backup that lacks it nobody would
-     * take that group over.
+     * The inventory to back up. Empty until every group has read its journal, because a backup that omitted a group
+     * would block that group's failover.
      *
-     * @param known the groups that the appliance knows of
-     * @param told by group, what it holds, of those whose journal was read
+     * @param known all groups of this appliance
+     * @param told the entries of the groups that have read their journals
      */
     public static Optional<Inventory> inventory(
             String appliance, Collection<String> known, Map<String, Holding> told, Map<String, String> files) {
@@ -86,7 +86,7 @@ public final class BackupRules {
         return value;
     }
 
-    /** The header, or why it is none that this agent can use. */
+    /** Parses a header, and rejects one that this agent does not support. */
     public static BackupHeader header(String json) throws BadBackup {
         BackupHeader header;
         try {
@@ -110,10 +110,10 @@ public final class BackupRules {
     }
 
     /**
-     * Whether the payload is what the header says.
+     * Verifies the payload against its header, and parses it.
      *
-     * @param sealFault what is wrong with signature or certificate, if anything
-     * @throws BadBackup if anything does not hold
+     * @param sealFault any error from checking the signature and certificate
+     * @throws BadBackup if a check fails
      */
     public static Inventory content(BackupHeader header, String payload, Optional<String> sealFault) throws BadBackup {
         if (sealFault.isPresent()) {
@@ -139,7 +139,7 @@ public final class BackupRules {
         return inventory;
     }
 
-    /** Why a received backup must not replace what is here, good as it may be. */
+    /** The reason to refuse a received backup that is not newer than the stored one. */
     public static Optional<String> stale(BackupRef received, Collection<Kept> kept) {
         return newestGood(kept)
                 .filter(n -> n.ref().compareTo(received) >= 0)
@@ -151,8 +151,8 @@ public final class BackupRules {
     }
 
     /**
-     * Whether a change is worth a backup of its own: not if nothing changed, unless a peer has something else. (The
-     * timer always makes one, to say "still so at that time".)
+     * Whether a backup is needed: the content has changed, or a peer has a conflicting copy. Periodic backups skip this
+     * check, because they prove that the content is still current.
      */
     public static boolean worthMaking(String sha256, Collection<Kept> own, Optional<BackupRef> atPeers) {
         Optional<Kept> newest = newestGood(own);
@@ -161,11 +161,11 @@ public final class BackupRules {
     }
 
     /**
-     * The name of the next backup. Numbers of bad ones are not used again. Where a peer knows of a later one than this
-     * appliance does, its disk was lost or set back: it begins a new lineage above the peer's.
+     * Numbers the next backup, without reusing the number of a damaged one. If a peer has a later backup, this
+     * appliance's disk was lost or rolled back, and a higher epoch begins.
      *
-     * @param own all that this appliance has of itself, bad ones too
-     * @param atPeers the newest of its own that a peer keeps and that this appliance did not make as it is, if any
+     * @param own this appliance's backups, including damaged ones
+     * @param atPeers the newest peer's copy for which {@link #wasSetBack} is true, if any
      */
     public static BackupRef next(String appliance, Collection<Kept> own, Optional<BackupRef> atPeers, Instant now) {
         Optional<BackupRef> newest = own.stream().map(Kept::ref).max(Comparator.naturalOrder());
@@ -177,7 +177,7 @@ public final class BackupRules {
                 .orElseGet(() -> new BackupRef(appliance, Math.max(1, now.toEpochMilli()), 1));
     }
 
-    /** A peer's copy that this appliance can't have sent as it is now: a later one, or another one by the same name. */
+    /** Whether a peer's copy is newer than all of our backups, or differs from ours with the same number. */
     public static boolean wasSetBack(BackupRef atPeer, String sha256AtPeer, Collection<Kept> own) {
         Optional<Kept> newest = own.stream().max(Comparator.comparing(Kept::ref));
         return newest.isEmpty()
@@ -189,9 +189,14 @@ public final class BackupRules {
     }
 
     /**
-     * What may go, of one appliance's backups. Kept are the newest {@code keep} different contents (of successive ones
-     * with one content the newest), the newest good one of each lineage, what an open saga refers to, and as many bad
-     * ones for whoever wants to find out why.
+     * The backups of one appliance that can be deleted. These are retained:
+     *
+     * <ul>
+     *   <li>the newest {@code keep} valid backups, where only the last of a run with equal content counts;
+     *   <li>the newest valid backup of each epoch;
+     *   <li>the backups that open sagas use;
+     *   <li>the newest {@code keep} damaged backups, for diagnosis.
+     * </ul>
      */
     public static Set<BackupRef> expired(Collection<Kept> kept, Set<BackupRef> inUse, int keep) {
         List<Kept> newestFirst =
@@ -222,11 +227,11 @@ public final class BackupRules {
     }
 
     /**
-     * The newest good backup of {@code appliance} that holds {@code group}. That is its newest good one; an older one
-     * only if the appliance began a new lineage since, which proves nothing about the group.
+     * Chooses the newest valid backup of {@code appliance}, which must contain {@code group}. An older backup is used
+     * only if a new epoch has begun since, because an appliance that lost its disk may just have forgotten the group.
      *
-     * @param kept all backups of that appliance here
-     * @param oldAfter from which age on the operator is told
+     * @param kept all locally stored backups of that appliance
+     * @param oldAfter the age that causes a warning
      */
     public static Choice choose(String appliance, String group, Collection<Kept> kept, Instant now, Duration oldAfter) {
         List<Reason> reasons = new ArrayList<>();
@@ -279,7 +284,7 @@ public final class BackupRules {
         return new Choice(holding, Optional.of(age.isNegative() ? Duration.ZERO : age), reasons);
     }
 
-    /** The definition that is known, or a backup's if that is newer: its appliance may have told nobody else of it. */
+    /** The newer of the known definition and the backup's. The latest change may have reached only the backup. */
     public static GroupDefinition newer(GroupDefinition known, Optional<Inventory> backup) {
         return backup.stream()
                 .flatMap(inventory -> inventory.groups().stream())

@@ -58,7 +58,9 @@ public final class JsonDiff {
         return fields;
     }
 
-    /** By name or slot where each has one of its own, by position otherwise: an insertion is not a change of the rest. */
+    /**
+     * Keys elements by a unique name or slot, so that an insertion does not shift the rest. Falls back to positions.
+     */
     private static Map<String, JsonNode> elements(JsonNode list) {
         for (String key : List.of("name", "slot")) {
             Map<String, JsonNode> named = new LinkedHashMap<>();

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import sfo.protocol.model.BackupHeader.Part;
 
-/** Only what changed travels, and what arrives is what was sent. */
+/** Checks that only changed parts are transferred, and that the payload is reassembled intact. */
 @Timeout(60)
 class BackupPartsTest {
     private static final int MAX = (64 << 10) + 3;
@@ -31,7 +31,7 @@ class BackupPartsTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    void aChangeTravelsAloneAndEverythingArrives(long seed) {
+    void transfersOnlyChangedPartsAndReassemblesThePayload(long seed) {
         Random random = new Random(seed);
         String before = text(random, random.nextInt(600_000));
         int at = before.offsetByCodePoints(0, random.nextInt(before.codePointCount(0, before.length()) + 1));
@@ -56,9 +56,9 @@ class BackupPartsTest {
                 .isEmpty();
     }
 
-    /** The same cuts on every appliance, of whatever version: by the definition of a gear hash, computed anew at each byte. */
+    /** Every version must choose the same boundaries. This computes the gear hash from its definition at each byte. */
     @Test
-    void aCutIsWhereTheLastBytesSaySoBetweenTheBounds() {
+    void boundariesFollowTheGearHashWithinTheSizeLimits() {
         SplittableRandom numbers = new SplittableRandom(0x5f0ba6b5L);
         long[] gear = new long[256];
         Arrays.setAll(gear, i -> numbers.nextLong());
@@ -87,7 +87,7 @@ class BackupPartsTest {
     }
 
     @Test
-    void whatHasNoGoodPlaceIsCutAtTheMaximumAndNeverWithinACharacter() {
+    void splitsAtTheMaximumSizeButNeverWithinACharacter() {
         assertThat(BackupParts.cut("")).isEmpty();
         String ascii = "a".repeat(65_536 * 2 + 5);
         assertThat(BackupParts.cut(ascii)).extracting(String::length).containsExactly(65_536, 65_536, 5);
@@ -99,7 +99,7 @@ class BackupPartsTest {
     }
 
     @Test
-    void aPayloadThatIsShorterOrLongerThanItsHeaderSaysIsSplitAsFarAsItGoes() {
+    void splitToleratesWrongPartLengths() {
         List<Part> parts = List.of(new Part("x", 3), new Part("y", 4), new Part("z", -2));
         assertThat(BackupParts.split("abcdefghi", parts)).containsExactly("abc", "defg", "");
         assertThat(BackupParts.split("abcd", parts)).containsExactly("abc", "d", "");
@@ -113,7 +113,7 @@ class BackupPartsTest {
     }
 
     @Test
-    void aChecksumIsTheOneThatEveryToolComputes() {
+    void checksumsAreStandardSha256() {
         assertThat(BackupParts.sha256("abc"))
                 .isEqualTo("ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
         assertThat(BackupParts.describe(List.of("abc", "\u20ac")))
@@ -121,7 +121,7 @@ class BackupPartsTest {
                 .containsExactly(3, 3);
     }
 
-    /** Of one to four bytes a character. */
+    /** Random text whose characters take one to four bytes in UTF-8. */
     private static String text(Random random, int length) {
         String letters = "abc xyz\"{},:0189\u00e4\u00df\u20ac\u4e2d";
         StringBuilder text = new StringBuilder();

@@ -36,7 +36,7 @@ import sfo.protocol.model.Lease;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Terms;
 
-/** I8 only good backups: the rules, on made-up histories; the seed is in the test's name. */
+/** Tests the rules for I8 on random backup histories. Each test's name shows its seed. */
 @Timeout(60)
 class BackupRulesTest {
     private static final Instant NOON = Instant.parse("2026-11-22T12:00:00Z");
@@ -47,7 +47,7 @@ class BackupRulesTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    void whatIsNeededIsNeverExpired(long seed) {
+    void neverExpiresANeededBackup(long seed) {
         Random random = new Random(seed);
         List<Kept> kept = history(random);
         Set<BackupRef> inUse = kept.stream()
@@ -78,7 +78,7 @@ class BackupRulesTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    void theNextOneIsAboveAllThatIsKnownAndIsAccepted(long seed) {
+    void theNextNumberExceedsAllKnownOnes(long seed) {
         Random random = new Random(seed);
         List<Kept> own = history(random);
         List<Kept> atPeer = history(random);
@@ -102,7 +102,7 @@ class BackupRulesTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    void aFailoverGetsTheNewestGoodOneThatHoldsTheGroupOrAReason(long seed) {
+    void choosesTheNewestValidBackupWithTheGroupOrGivesAReason(long seed) {
         Random random = new Random(seed);
         List<Kept> kept = history(random);
         Choice choice = BackupRules.choose("a", "media", kept, NOON, Duration.ofMinutes(15));
@@ -129,7 +129,7 @@ class BackupRulesTest {
     }
 
     @Test
-    void nothingIsMadeIfNothingChangedUnlessAPeerHasSomethingElse() {
+    void skipsAnUnchangedBackupUnlessAPeersCopyConflicts() {
         BackupRef ref = new BackupRef("a", 1, 5);
         List<Kept> own = List.of(kept(ref, "x", true, Set.of()));
         assertThat(BackupRules.worthMaking("x", own, Optional.empty())).isFalse();
@@ -145,7 +145,7 @@ class BackupRulesTest {
     }
 
     @Test
-    void eachReasonForNone() {
+    void reportsWhyNoBackupIsUsable() {
         Kept with = kept(new BackupRef("a", 1, 1), "x", true, Set.of("media"));
         Kept without = kept(new BackupRef("a", 1, 2), "y", true, Set.of());
         Kept bad = kept(new BackupRef("a", 1, 3), "", false, Set.of());
@@ -161,7 +161,7 @@ class BackupRulesTest {
     }
 
     @Test
-    void groupsWithAndWithoutWhatIsOptionalAreReadBack() throws BadBackup {
+    void readsGroupsWithAndWithoutOptionalFields() throws BadBackup {
         GroupDefinition plain = Sample.group();
         GroupDefinition changing = plain.towards(new Terms(List.of("w"), Optional.of(new Lease(10))));
         List<GroupDefinition> groups =
@@ -175,7 +175,7 @@ class BackupRulesTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    void aPayloadThatIsNotWhatItsHeaderSaysIsBad(long seed) {
+    void rejectsAPayloadThatDiffersFromItsHeader(long seed) {
         Random random = new Random(seed);
         Inventory inventory = new Inventory("a", List.of(), Map.of(), Map.of("f" + seed, "text " + random.nextLong()));
         String payload = Json.text(inventory);
@@ -198,7 +198,7 @@ class BackupRulesTest {
         assertBad(() -> BackupRules.header("no"), "invalid backup header");
     }
 
-    /** Stored files of format 1 have to be readable for ever; this is one. */
+    /** A golden header: stored files of format 1 must always remain readable. */
     @Test
     void theHeaderOfFormatOneStaysReadable() throws BadBackup {
         String golden = "{\"appliance\":\"a\",\"bytes\":8,\"epoch\":5,\"format\":1,\"made\":\"2026-11-22T12:00:00Z\","
@@ -209,7 +209,7 @@ class BackupRulesTest {
     }
 
     @Test
-    void aHeaderIsOfAFormatAndASizeThatThisAgentReads() throws BadBackup {
+    void rejectsAnUnsupportedFormatOrSize() throws BadBackup {
         assertThat(BackupRules.header(Json.text(header(1, 1, ConfigBackup.MAX_BYTES)))
                         .bytes())
                 .isEqualTo(ConfigBackup.MAX_BYTES);
@@ -233,7 +233,7 @@ class BackupRulesTest {
     }
 
     @Test
-    void onlyANewerOneIsTaken() {
+    void acceptsOnlyANewerBackup() {
         List<Kept> kept = List.of(
                 kept(new BackupRef("a", 2, 5), "x", true, Set.of()),
                 kept(new BackupRef("a", 2, 9), "", false, Set.of()));
@@ -245,7 +245,7 @@ class BackupRulesTest {
     }
 
     @Test
-    void theNextOfALineageIsOneHigherAndANewLineageIsLaterThanEveryOther() {
+    void sequencesIncreaseByOneAndNewEpochsExceedAllOthers() {
         List<Kept> own = List.of(
                 kept(new BackupRef("a", 4, 5), "x", true, Set.of()),
                 kept(new BackupRef("a", 4, 6), "", false, Set.of()));
@@ -265,7 +265,7 @@ class BackupRulesTest {
     }
 
     @Test
-    void whatThisApplianceCannotHaveSentShowsThatItWasSetBack() {
+    void anUnknownCopyOnAPeerRevealsARollback() {
         BackupRef five = new BackupRef("a", 1, 5);
         List<Kept> own = List.of(
                 kept(new BackupRef("a", 1, 4), "w", true, Set.of()),
@@ -283,7 +283,7 @@ class BackupRulesTest {
     }
 
     @Test
-    void ofEqualContentsTheNewestStaysAndOfBadOnesAsMany() {
+    void retainsTheNewestOfEqualBackupsAndLimitsDamagedOnes() {
         List<Kept> kept = List.of(
                 kept(new BackupRef("a", 1, 1), "x", true, Set.of()),
                 kept(new BackupRef("a", 1, 2), "y", true, Set.of()),
@@ -305,7 +305,7 @@ class BackupRulesTest {
     }
 
     @Test
-    void whatIsSaidOfABackupNamesItItsAgeAndWhatToType() {
+    void reasonsNameTheBackupItsAgeAndTheRemedy() {
         Instant later = NOON.plusSeconds(901);
         Kept with = kept(new BackupRef("a", 1, 1), "x", true, Set.of("media"));
         Kept without = kept(new BackupRef("a", 1, 2), "y", true, Set.of());
@@ -359,7 +359,7 @@ class BackupRulesTest {
     }
 
     @Test
-    void nothingIsBackedUpBeforeEachGroupHasToldWhatOfItIsHeld() {
+    void makesNoInventoryUntilEveryGroupHasReported() {
         Holding files = new Holding("files", Optional.of(Sample.group()), Sample.claim(1, "a"));
         Holding media = new Holding("media", Optional.empty(), Sample.claim(2, "b"));
         assertThat(BackupRules.inventory("a", List.of("files", "media"), Map.of("files", files), Map.of()))
@@ -420,7 +420,7 @@ class BackupRulesTest {
         return kept.stream().filter(Kept::good).map(k -> k.ref().epoch()).collect(Collectors.toSet());
     }
 
-    /** Some lineages, gaps, bad ones, and contents that come back. */
+    /** A history with several epochs, gaps, damaged backups and repeated contents. */
     private static List<Kept> history(Random random) {
         List<Kept> kept = new ArrayList<>();
         Set<BackupRef> names = new HashSet<>();

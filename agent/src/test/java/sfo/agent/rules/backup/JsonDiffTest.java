@@ -36,7 +36,7 @@ class JsonDiffTest {
     }
 
     @Test
-    void whatIsLongIsShortenedWithItsChecksum() throws Exception {
+    void abbreviatesLongValuesWithTheirChecksum() throws Exception {
         String most = "x".repeat(78);
         assertThat(JsonDiff.lines(json("{'a':1}"), json("{'a':'" + most + "'}")))
                 .containsExactly("  a: 1 -> \"" + most + "\"");
