@@ -143,7 +143,7 @@ final class Connection {
         begin.accept(this, frame);
     }
 
-    /** Says what was wrong with the line, and ends this connection alone. */
+    /** Reports an error to the client, and closes this connection. */
     void refuse(String what) {
         LOG.warn("control socket: closed the connection of user {}: {}", user, what);
         put(new Frame().with(Frame.ERR, "sfo: the agent closed the connection: " + what + "\n"), true);
@@ -154,7 +154,7 @@ final class Connection {
         end(ExitCode.USAGE.code());
     }
 
-    /** There is no thread for the command. */
+    /** Refuses a request for which no thread was available. */
     void neverBegun(String why) {
         synchronized (this) {
             running = false;
@@ -183,7 +183,7 @@ final class Connection {
         }
     }
 
-    /** Who it is by the kernel, and, unproved, on whose behalf. */
+    /** The user that the kernel reports, followed by the unverified sudo user that the client names. */
     private String named(Frame sent) {
         String sudo = sent.text(Frame.SUDO, "");
         return sudo.matches("[A-Za-z0-9._-]{1,32}") ? user + " (sudo by " + sudo + ")" : user;
@@ -197,7 +197,11 @@ final class Connection {
         wake();
     }
 
-    /** Waits on the command's thread while a slow reader catches up. @throws Console.Gone if nobody reads any more */
+    /**
+     * Blocks the command's thread while a slow client catches up.
+     *
+     * @throws Console.Gone if the client has disconnected
+     */
     void put(Frame frame) {
         put(frame, false);
     }
@@ -227,7 +231,7 @@ final class Connection {
         return channel.isOpen() && !lastFrame;
     }
 
-    /** Needs the lock. Looks again at least once a second, so that a condition may depend on the clock. */
+    /** Rechecks at least once a second, so that the condition may depend on the clock. */
     private synchronized void waitWhile(BooleanSupplier condition) {
         try {
             while (condition.getAsBoolean()) {
@@ -267,7 +271,7 @@ final class Connection {
         }
     }
 
-    /** On the selector's thread, now and then: ends what has waited too long. */
+    /** Enforces the request and stall timeouts. The selector thread calls it periodically. */
     void sweep(long now) {
         boolean silent;
         boolean stalled;
@@ -287,17 +291,17 @@ final class Connection {
         }
     }
 
-    /** It has sent no whole line yet. */
+    /** Whether the client has yet to send a complete request. */
     synchronized boolean isSilent() {
         return request == null && !lastFrame;
     }
 
-    /** On {@link System#nanoTime()}'s clock, which two of this process are compared on. */
+    /** When the connection was accepted, by {@link System#nanoTime()}. */
     long acceptedNanos() {
         return accepted;
     }
 
-    /** On the selector's thread: another operator gets its place. */
+    /** Closes this connection to make room for another. Runs on the selector thread. */
     void giveWay() {
         refuse("the connection limit was reached and this client had not sent a complete request");
         try {
@@ -346,7 +350,7 @@ final class Connection {
         }
     }
 
-    /** Completes when the operator has left. */
+    /** Completes when the client has disconnected. */
     CompletionStage<Void> gone() {
         return gone;
     }

@@ -28,7 +28,7 @@ public final class ControlPart implements Part {
     private @Nullable ControlServer server;
     private List<PeerEndpoint<?>> endpoints = List.of();
 
-    /** @param operations as {@link ControlServer#start} wants them */
+    /** @param operations see {@link ControlServer#start} */
     public ControlPart(Function<AgentContext, Supplier<Operations>> operations) {
         this.operations = operations;
     }
@@ -92,7 +92,7 @@ public final class ControlPart implements Part {
 
     @Override
     public void start(ActorContext<?> context, AgentContext agent) {
-        // nothing of it lives in the actor system
+        // The control socket does not depend on the actor system.
     }
 
     @Override

@@ -45,14 +45,14 @@ public final class ControlServer implements AutoCloseable {
     private static final int LONGEST_PATH = 100;
 
     /**
-     * What one operator may take of the agent.
+     * Limits on the resources that clients can use.
      *
-     * @param connections at one time; for one more, one that has not said a whole line is closed, or it is itself
-     * @param lineBytes of the longest line that is read
-     * @param outBytes that wait for a reader before its command is made to wait
-     * @param request in which the words have to arrive
-     * @param stall after which a reader that takes nothing, while something waits for it, is cut off
-     * @param answer in which a question has to be answered
+     * @param connections the maximum number; a further client replaces one that has sent no request, or is refused
+     * @param lineBytes the maximum length of an incoming line
+     * @param outBytes how much output is buffered before the command blocks
+     * @param request the timeout for receiving the request
+     * @param stall the time after which a client that does not read its pending output is disconnected
+     * @param answer the timeout for answering a prompt
      */
     public record Limits(
             int connections, int lineBytes, int outBytes, Duration request, Duration stall, Duration answer) {
@@ -76,10 +76,9 @@ public final class ControlServer implements AutoCloseable {
     /**
      * Opens the socket and serves until closed.
      *
-     * @param operations asked once for each command; throws IllegalStateException, with a text for the operator, while
-     *     there are none
-     * @throws IOException if another agent answers there, something else than a socket lies there, or the folder is not
-     *     writable
+     * @param operations called once per command; while the agent is not ready, it throws IllegalStateException with a
+     *     message for the operator
+     * @throws IOException if another agent is listening, the path is not a socket, or its directory is not writable
      */
     public static ControlServer start(Path socket, Supplier<Operations> operations) throws IOException {
         return start(socket, operations, Limits.DEFAULT);
@@ -88,7 +87,7 @@ public final class ControlServer implements AutoCloseable {
     static ControlServer start(Path socket, Supplier<Operations> operations, Limits limits) throws IOException {
         ControlServer control = new ControlServer(socket, operations, limits);
         control.mover.start();
-        // the first command of a day, or of an emergency, shall not pay for loading the words
+        // Load the command classes now, so that the first command in an outage is fast.
         control.commands.execute(CommandRunner::warmUp);
         return control;
     }
@@ -114,7 +113,7 @@ public final class ControlServer implements AutoCloseable {
         return thread;
     }
 
-    /** Bound beside its place and moved there: it is never reachable with another mode, nor missing while replaced. */
+    /** Binds under a temporary name and renames, so that the path is never missing and never has the wrong mode. */
     private static ServerSocketChannel bind(Path path) throws IOException {
         if (path.toString().getBytes(StandardCharsets.UTF_8).length > LONGEST_PATH) {
             throw new IOException("control socket " + path + ": expected a path of at most " + LONGEST_PATH
@@ -214,7 +213,7 @@ public final class ControlServer implements AutoCloseable {
         }
     }
 
-    /** Whoever has said nothing yet, for the longest time, gives way: connections alone keep no operator out. */
+    /** Closes the oldest connection that has sent no request, so that idle connections cannot lock operators out. */
     private boolean makeRoom() {
         Optional<Connection> silent = connections.stream()
                 .filter(Connection::isSilent)
@@ -226,7 +225,7 @@ public final class ControlServer implements AutoCloseable {
         return silent.isPresent();
     }
 
-    /** One short write into an empty buffer; whoever does not even take that is closed without a word. */
+    /** Tries one write, which normally fits the empty socket buffer, and closes the connection. */
     private static void refuse(SocketChannel channel, ExitCode exit, String why) throws IOException {
         try (channel) {
             String frames = new Frame().with(Frame.ERR, "sfo: " + why + "\n").line() + "\n"
@@ -243,18 +242,19 @@ public final class ControlServer implements AutoCloseable {
         }
     }
 
-    /** Where operators reach it. */
     public Path socket() {
         return path;
     }
 
-    /** How many operators are being talked to. */
+    /** The number of open client connections. */
     int connections() {
         connections.removeIf(Connection::isOver);
         return connections.size();
     }
 
-    /** Ends every connection and takes the socket away, unless another agent has put its own there. Operations go on. */
+    /**
+     * Closes all connections and removes the socket, unless another agent has replaced it. Running operations continue.
+     */
     @Override
     public void close() throws IOException {
         server.close();

@@ -31,7 +31,7 @@ import sfo.protocol.control.Client;
 import sfo.protocol.control.Frame;
 import sfo.protocol.control.Requests;
 
-/** Real sockets, the plain client as a process of its own, and those who mean no good. */
+/** Tests the server over real sockets, with the real client process and with misbehaving clients. */
 @Timeout(60)
 class ControlServerTest {
     private static final Duration SOON = Duration.ofSeconds(2);
@@ -88,7 +88,7 @@ class ControlServerTest {
         try {
             return channel.read(buffer);
         } catch (IOException e) {
-            // reset by the other side: its end
+            // Treat a connection reset as the end of the stream.
             return -1;
         }
     }
@@ -112,14 +112,14 @@ class ControlServerTest {
     }
 
     @Test
-    void onlyItsOwnerMayOpenIt() throws Exception {
+    void onlyTheOwnerCanOpenTheSocket() throws Exception {
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(socket)))
                 .isEqualTo("rw-------");
         statusWorks();
     }
 
     @Test
-    void operatorIsWhoTheKernelSays() throws Exception {
+    void identifiesTheOperatorByPeerCredentials() throws Exception {
         String line = "{\"argv\":[\"resolve\",\"g1\",\"--reason\",\"mended\"],\"sudo\":\"ann\",\"uid\":4711}\n";
         try (SocketChannel channel = send(connect(), line)) {
             assertThat(exit(frames(channel))).isZero();
@@ -130,7 +130,7 @@ class ControlServerTest {
     }
 
     @Test
-    void halfALineIsEndedWithoutHarmToOthers() throws Exception {
+    void anIncompleteRequestTimesOutWithoutAffectingOthers() throws Exception {
         try (SocketChannel half = send(connect(), "{\"argv\":[\"sta")) {
             statusWorks();
             List<Frame> frames = frames(half);
@@ -170,7 +170,7 @@ class ControlServerTest {
                 "{\"argv\":{\"a\":1}}\n",
                 "\n"
             })
-    void garbageEndsItsOwnConnectionAlone(String garbage) throws Exception {
+    void garbageClosesOnlyItsOwnConnection(String garbage) throws Exception {
         try (SocketChannel channel = send(connect(), garbage)) {
             List<Frame> frames = frames(channel);
             assertThat(told(frames)).contains("the agent closed the connection");
@@ -190,7 +190,7 @@ class ControlServerTest {
     }
 
     @Test
-    void thousandConnectionsKeepNobodyOut() throws Exception {
+    void idleConnectionsCannotLockOperatorsOut() throws Exception {
         List<SocketChannel> open = new ArrayList<>();
         try {
             for (int i = 0; i < 1000; i++) {
@@ -211,7 +211,7 @@ class ControlServerTest {
     }
 
     @Test
-    void whoeverIsServedKeepsItsPlaceAndOneMoreIsToldSo() throws Exception {
+    void refusesANewClientWhenAllConnectionsAreBusy() throws Exception {
         CompletableFuture<Answer> pending = agent.pending();
         List<SocketChannel> open = new ArrayList<>();
         try {
@@ -236,7 +236,7 @@ class ControlServerTest {
     }
 
     @Test
-    void slowReaderIsCutOffAndHoldsNothing() throws Exception {
+    void disconnectsASlowReaderWithoutBlockingOthers() throws Exception {
         agent.outcome = CompletableFuture.completedFuture(Answer.done("x ".repeat(4 << 20)));
         try (SocketChannel slow = send(connect(), "{\"argv\":[\"resolve\",\"g1\"]}\n")) {
             await().atMost(10, TimeUnit.SECONDS).until(() -> !agent.asked.isEmpty());
@@ -260,7 +260,7 @@ class ControlServerTest {
     }
 
     @Test
-    void twoAtOnceDoNotWaitForOneAnother() throws Exception {
+    void commandsRunConcurrently() throws Exception {
         CompletableFuture<Answer> open = agent.pending();
         try (SocketChannel first = send(connect(), "{\"argv\":[\"failover\",\"g1\"]}\n")) {
             await().atMost(10, TimeUnit.SECONDS).until(() -> agent.asked.size() == 1);
@@ -329,10 +329,10 @@ class ControlServerTest {
         assertThat(socket).doesNotExist();
     }
 
-    /** The plain client as operators have it: a JVM with the protocol's classes alone. */
+    /** Starts the real client in a JVM that has only the protocol module. */
     private Process client(String... words) throws IOException {
         List<String> argv = new ArrayList<>(List.of(
-                // a test run in the background has it ignored, and so would what it starts
+                // A test run in the background ignores SIGINT, and the client would inherit that.
                 "env",
                 "--default-signal=INT",
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),

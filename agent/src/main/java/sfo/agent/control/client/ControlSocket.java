@@ -24,7 +24,7 @@ public final class ControlSocket {
 
     private ControlSocket() {}
 
-    /** As the client does. Nobody there, and no end within the limit, are exit code 6, as the client has it. */
+    /** Runs a command. The exit code is 6 if no agent is listening or the command exceeds {@code limit}. */
     public static Exec.Output ask(Path socket, Duration limit, List<String> words) {
         return ask(socket, limit, words, Path.of("/"));
     }
