@@ -50,7 +50,7 @@ import sfo.protocol.model.Names;
  * Creates the keys for mutual TLS: one certificate authority per site, and a key and signed certificate per appliance.
  */
 public final class Keys {
-    /** More take seconds to make, and neither side's secrets have to last. */
+    /** Larger keys take seconds to generate, and these protect no long-term secrets. */
     private static final int BITS = 2048;
 
     private static final long YEARS = 10;
@@ -61,10 +61,10 @@ public final class Keys {
     private Keys() {}
 
     /**
-     * Makes {@code ca.key}, {@code ca.crt}, and {@code NAME.key}, {@code NAME.crt} for each appliance, readable by the
-     * owner only. What exists is kept: an authority is reused to add an appliance, an appliance's key is never replaced.
+     * Creates {@code ca.key} and {@code ca.crt}, and {@code NAME.key} and {@code NAME.crt} for each appliance, readable
+     * only by their owner. An existing CA is reused, and an existing appliance key is never replaced.
      *
-     * @throws StartRefused if half of a pair exists, or the folder can't be written
+     * @throws StartRefused if a key lacks its certificate or the reverse, or the directory is not writable
      */
     public static void make(Path folder, List<String> appliances) {
         appliances.forEach(Keys::checkName);
@@ -214,7 +214,7 @@ public final class Keys {
                 authority.certificate().getPublicKey());
         for (ASN1ObjectIdentifier oid :
                 previous.hasExtensions() ? previous.getExtensions().getExtensionOIDs() : new ASN1ObjectIdentifier[0]) {
-            // That one may name the previous serial number.
+            // The authority key identifier may name the previous serial number.
             if (!Extension.authorityKeyIdentifier.equals(oid)) {
                 builder.addExtension(previous.getExtension(oid));
             }
@@ -266,7 +266,7 @@ public final class Keys {
     }
 
     private static X509v3CertificateBuilder builder(X500Name issuer, X500Name subject, PublicKey key, long days) {
-        // an hour back: the appliances' clocks may differ
+        // Backdate by an hour, because the appliances' clocks may differ.
         Instant from = Instant.now().truncatedTo(ChronoUnit.SECONDS).minus(1, ChronoUnit.HOURS);
         return new JcaX509v3CertificateBuilder(
                 issuer,
@@ -299,7 +299,7 @@ public final class Keys {
         return first;
     }
 
-    /** Whole or not at all, and never readable by others, not even for a moment. */
+    /** Writes atomically. Only the owner can ever read the file. */
     private static void write(Path file, String type, byte[] content) throws IOException {
         Path whole = file.resolveSibling(file.getFileName() + ".new");
         Files.deleteIfExists(whole);

@@ -38,7 +38,7 @@ final class Pem {
                     byte[] content = Base64.getMimeDecoder().decode(key.group(1));
                     return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(content));
                 } catch (GeneralSecurityException | IllegalArgumentException ofAnotherKind) {
-                    // the next one fits, or none
+                    // Try the next algorithm.
                 }
             }
         }

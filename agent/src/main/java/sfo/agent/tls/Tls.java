@@ -35,10 +35,10 @@ public final class Tls {
     private Tls() {}
 
     /**
-     * Akka starts with keys that don't fit, and then talks to nobody: so they are checked before.
+     * Validates the keys at startup. Akka would start with mismatched keys, and then fail to reach any peer.
      *
-     * @throws StartRefused naming the file and what to do, unless key, certificate and authority are readable, belong
-     *     together, are in date, and are those of {@code appliance}
+     * @throws StartRefused with the file and a remedy, unless the key, certificate and CA are readable, match, are
+     *     currently valid and belong to {@code appliance}
      */
     public static void check(Settings.Tls files, String appliance) {
         PrivateKey key = read(files.key(), Pem::key);
@@ -71,7 +71,9 @@ public final class Tls {
         }
     }
 
-    /** For the hello endpoint, both sides: trusts members' certificates of our authority, whatever host they are on. */
+    /**
+     * For the hello endpoint's server and client. Trusts any member certificate from our CA, regardless of the host.
+     */
     public static SSLContext context(Settings.Tls files) {
         return context(files, false);
     }
@@ -212,7 +214,7 @@ public final class Tls {
         }
     }
 
-    /** The chain is checked as always; in place of a host's name it is the member's name that has to be in it. */
+    /** Validates the chain as usual, but requires the common member name instead of a host name. */
     static final class Members extends X509ExtendedTrustManager {
         private final X509TrustManager chains;
 

@@ -47,7 +47,7 @@ class KeysTest {
     }
 
     @Test
-    void whatIsMadePassesTheCheckAndIsForItsOwnerOnly() throws IOException {
+    void generatedKeysAreValidAndPrivate() throws IOException {
         assertThatCode(() -> Tls.check(TestKeys.in(folder, "a"), "a")).doesNotThrowAnyException();
         assertThat(Tls.context(TestKeys.in(folder, "b")).getProtocol()).isEqualTo("TLSv1.3");
         Path fresh = folder.resolve("fresh");
@@ -71,7 +71,7 @@ class KeysTest {
     }
 
     @Test
-    void itsPageNeedsNoOtherWords() {
+    void helpNeedsNoOtherArguments() {
         assertThat(new CommandLine(new Main()).execute("keys", "-h")).isZero();
     }
 
@@ -85,7 +85,7 @@ class KeysTest {
     }
 
     @Test
-    void aNameThatIsNoApplianceIsRefused() {
+    void refusesAnInvalidApplianceName() {
         assertThatThrownBy(() -> Keys.make(folder, List.of("../x"))).isInstanceOf(Invalid.class);
     }
 
@@ -125,7 +125,7 @@ class KeysTest {
     }
 
     @Test
-    void whatIsNoKeyIsRefused() throws IOException {
+    void refusesAMalformedKey() throws IOException {
         Files.writeString(folder.resolve("a.key"), "nonsense");
         refused("a").hasMessageContaining("a.key").hasMessageContaining("PKCS#8");
     }

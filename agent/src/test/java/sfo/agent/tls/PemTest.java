@@ -38,7 +38,7 @@ class PemTest {
                 "-----BEGIN PRIVATE KEY-----\nA\n-----END PRIVATE KEY-----\n",
                 "-----BEGIN PRIVATE KEY-----\nAAAA\n"
             })
-    void whatIsNoKeyIsRefusedWithWhatWasExpected(String text) throws IOException {
+    void aMalformedKeysErrorNamesTheExpectedFormat(String text) throws IOException {
         Path file = Files.writeString(folder.resolve("key"), text);
         assertThatThrownBy(() -> Pem.key(file))
                 .isInstanceOf(IOException.class)
@@ -46,7 +46,7 @@ class PemTest {
     }
 
     @Test
-    void aCertificateIsReadAndWhatIsNoneIsRefused() throws IOException {
+    void readsACertificateAndRefusesMalformedOnes() throws IOException {
         assertThat(Tls.commonName(Pem.certificate(TestKeys.of("a").certificate())))
                 .isEqualTo("a");
         for (String text : new String[] {"", "garbage", pem("CERTIFICATE", new byte[] {1, 2, 3})}) {
