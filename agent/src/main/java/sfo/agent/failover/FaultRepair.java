@@ -50,7 +50,7 @@ final class FaultRepair {
                     sequence.check().equals(Optional.of(step)) ? Facts.NOTHING.withForcedUnmount() : Facts.NOTHING;
             actions.add(() -> runner.revert(saga, step, stopped).thenApply(outcome -> error(step, outcome)));
         }
-        // With the mount's tag, a release of the group ends the check.
+        // With the mount's tag, a release of the group ends a read-only check, and waits for a repair.
         sequence.check()
                 .ifPresent(mount -> actions.add(() -> runner.waiting(() -> {
                     health.checkFileSystem(

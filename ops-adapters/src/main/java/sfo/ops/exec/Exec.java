@@ -1,7 +1,6 @@
 package sfo.ops.exec;
 
 import java.io.BufferedReader;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -26,9 +25,12 @@ import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 
-/** Starts commands: argv lists, a time limit, bounded output. The only class of the product that starts a process. */
+/**
+ * Starts commands: argv lists, a time limit, bounded output. The only class of the product that starts a process.
+ * No limit interrupts a repair or a resize; see {@link CommandKind}.
+ */
 public final class Exec {
-    /** Output beyond this is dropped, and the command is told to end. */
+    /** An ordinary command that prints more is killed, and its call fails. */
     public static final int MAX_OUTPUT = 8 << 20;
 
     private static final String TAG = "SFO_STEP";
@@ -42,8 +44,8 @@ public final class Exec {
     /** For the children of one that did not end well. */
     private static final Duration GRACE = Duration.ofSeconds(2);
 
-    /** At most, on a busy machine: from the new memory to the new environment. */
-    private static final Duration EXEC_TAKES = Duration.ofSeconds(1);
+    /** Shields a command from signals to the agent's process group, and from the pipes that close when the agent ends. */
+    private static final List<String> SHIELD = List.of("setsid", "--wait", "env", "--ignore-signal=PIPE");
 
     private static final String LAUNCH = "jdk.lang.Process.launchMechanism";
 
@@ -77,10 +79,22 @@ public final class Exec {
      * Runs to the end, whatever the exit code.
      *
      * @throws HostException if it is missing, hangs, floods, or ends while a child of it keeps its output open; then
-     *     nothing that it started is left
+     *     nothing that it started is left, unless it is a repair or a resize
      */
     public Output run(Call call, List<String> argv, String stdin) throws HostException {
-        return runAll(call, List.of(argv), stdin);
+        CommandKind kind = CommandKind.of(argv);
+        if (kind == CommandKind.REPAIR || kind == CommandKind.CHECK) {
+            TaggedProcesses.awaitWorkOn(device(argv), call);
+        }
+        return runAll(call, List.of(argv), stdin, kind);
+    }
+
+    private static String device(List<String> argv) {
+        return argv.get(argv.size() - 1);
+    }
+
+    List<String> substituted(List<String> argv) {
+        return started.apply(argv);
     }
 
     /**
@@ -90,28 +104,30 @@ public final class Exec {
      * @throws HostException as {@link #run}
      */
     public Output pipe(Call call, List<String> from, List<String> into) throws HostException {
-        return runAll(call, List.of(from, into), "");
+        return runAll(call, List.of(from, into), "", CommandKind.ORDINARY);
     }
 
-    private Output runAll(Call call, List<List<String>> commands, String stdin) throws HostException {
+    private Output runAll(Call call, List<List<String>> commands, String stdin, CommandKind kind) throws HostException {
         String words = commands.stream().map(argv -> String.join(" ", argv)).collect(Collectors.joining(" | "));
         String run = THIS_JVM + RUNS.incrementAndGet();
         List<Process> processes;
         try {
-            processes = start(commands, call.tag(), run);
+            processes = start(commands, call.tag(), run, kind);
         } catch (IOException e) {
             throw new HostException("cannot start " + commands.get(0).get(0) + ": " + e.getMessage(), e);
         }
         Process last = processes.get(processes.size() - 1);
         try {
-            CompletableFuture<String> out = read(last.getInputStream(), last);
+            CompletableFuture<String> out = read(last.getInputStream(), last, kind);
             List<CompletableFuture<String>> errors = new ArrayList<>();
-            processes.forEach(process -> errors.add(read(process.getErrorStream(), process)));
+            processes.forEach(process -> errors.add(read(process.getErrorStream(), process, kind)));
             CompletableFuture<Void> in = write(processes.get(0).getOutputStream(), stdin);
             int exit = 0;
             StringBuilder err = new StringBuilder();
             for (Process process : processes) {
-                if (!process.waitFor(call.left().toMillis() + 1, TimeUnit.MILLISECONDS)) {
+                if (kind == CommandKind.REPAIR) {
+                    process.waitFor();
+                } else if (!process.waitFor(call.left().toMillis() + 1, TimeUnit.MILLISECONDS)) {
                     throw new HostException("timed out while running " + words, new TimeoutException());
                 }
                 exit = process.exitValue() == 0 ? exit : process.exitValue();
@@ -122,35 +138,52 @@ public final class Exec {
             }
             return new Output(exit, out.get(1, TimeUnit.SECONDS), err.toString());
         } catch (HostException e) {
-            throw ended(processes, run, e);
+            throw ended(processes, run, kind, e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw ended(processes, run, new HostException("interrupted while running " + words, e));
+            throw ended(processes, run, kind, new HostException("interrupted while running " + words, e));
         } catch (ExecutionException e) {
-            throw ended(processes, run, new HostException("cannot read the output of " + words + ": " + e, e));
+            throw ended(processes, run, kind, new HostException("cannot read the output of " + words + ": " + e, e));
         } catch (TimeoutException e) {
             String why = " exited with status " + last.exitValue() + ", but a child process is keeping its output open";
-            throw ended(processes, run, new HostException(words + why, e));
+            throw ended(processes, run, kind, new HostException(words + why, e));
         }
     }
 
-    private List<Process> start(List<List<String>> commands, String tag, String run) throws IOException {
+    private List<Process> start(List<List<String>> commands, String tag, String run, CommandKind kind)
+            throws IOException {
         List<ProcessBuilder> builders = new ArrayList<>();
         for (List<String> argv : commands) {
             ProcessBuilder builder = new ProcessBuilder(started.apply(argv));
             builder.environment().put("LC_ALL", "C");
             builder.environment().put(TAG, tag);
             builder.environment().put(RUN, run);
+            if (kind.mustFinish()) {
+                builder.command(shielded(builder.command()));
+                builder.environment().put(TaggedProcesses.MUST_FINISH, device(argv));
+            }
             builders.add(builder);
         }
         return builders.size() == 1 ? List.of(builders.get(0).start()) : ProcessBuilder.startPipeline(builders);
     }
 
+    private static List<String> shielded(List<String> argv) throws IOException {
+        // The shield's exit code for a missing program would pass for a verdict on the file system.
+        Path program = find(argv.get(0)).orElseThrow(() -> new IOException("the command is not installed"));
+        List<String> shielded = new ArrayList<>(SHIELD);
+        shielded.add(program.toString());
+        shielded.addAll(argv.subList(1, argv.size()));
+        return shielded;
+    }
+
     /** With all that they started; {@code why}, for the caller to throw. */
-    private static HostException ended(List<Process> processes, String run, HostException why) {
+    private static HostException ended(List<Process> processes, String run, CommandKind kind, HostException why) {
+        if (kind.mustFinish()) {
+            return new HostException(why.getMessage() + "; the command was left to finish", why);
+        }
         processes.forEach(Process::destroyForcibly);
         try {
-            endAll(RUN, run, Call.within(GRACE));
+            TaggedProcesses.endAll(RUN, run, Call.within(GRACE));
         } catch (HostException left) {
             why.addSuppressed(left);
         }
@@ -246,7 +279,8 @@ public final class Exec {
             ProcessBuilder builder = new ProcessBuilder(started.apply(argv));
             builder.environment().put("LC_ALL", "C");
             Process process = builder.start();
-            return new Streaming(String.join(" ", argv), process, read(process.getErrorStream(), process));
+            return new Streaming(
+                    String.join(" ", argv), process, read(process.getErrorStream(), process, CommandKind.ORDINARY));
         } catch (IOException e) {
             throw new HostException("cannot start " + argv.get(0) + ": " + e.getMessage(), e);
         }
@@ -262,94 +296,30 @@ public final class Exec {
                 .findFirst();
     }
 
-    /** Ends every process that a step with this tag left behind, and waits for them; how many there were. */
+    /** Kills what a step with this tag left running, but waits for a repair or a resize. Returns the number of processes. */
     public int endOrphans(String tag, Call call) throws HostException {
-        return endAll(TAG, tag, call);
+        return TaggedProcesses.endAll(TAG, tag, call);
     }
 
-    /** Until none is found: one that forks while it is looked for leaves one more. */
-    private static int endAll(String variable, String value, Call call) throws HostException {
-        int ended = 0;
-        for (List<ProcessHandle> found = carriers(variable, value);
-                !found.isEmpty();
-                found = carriers(variable, value)) {
-            call.check("stopping leftover processes with " + variable + "=" + value);
-            found.forEach(ProcessHandle::destroyForcibly);
-            for (ProcessHandle process : found) {
-                awaitEnd(process, variable + "=" + value, call);
-            }
-            ended += found.size();
-        }
-        return ended;
-    }
-
-    private static void awaitEnd(ProcessHandle process, String what, Call call) throws HostException {
-        try {
-            process.onExit().get(call.left().toMillis() + 1, TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new HostException("interrupted while stopping process " + process.pid(), e);
-        } catch (ExecutionException | TimeoutException e) {
-            throw new HostException("cannot stop process " + process.pid() + " of " + what, e);
-        }
-    }
-
-    private static List<ProcessHandle> carriers(String variable, String value) {
-        try (Stream<ProcessHandle> all = ProcessHandle.allProcesses()) {
-            return all.filter(process -> carries(process.pid(), variable + "=" + value))
-                    .toList();
-        }
-    }
-
-    private static boolean carries(long pid, String entry) {
-        long until = System.nanoTime() + EXEC_TAKES.toNanos();
-        try {
-            String environment = environment(pid);
-            boolean becomes = true;
-            while (environment.isEmpty() && becomes && System.nanoTime() < until) {
-                becomes = becomesAnother(pid);
-                // once more, also if it no longer does: it may have its environment since
-                environment = environment(pid);
-            }
-            return environment.startsWith(entry + "\0") || environment.contains("\0" + entry + "\0");
-        } catch (IOException gone) {
-            return false;
-        }
-    }
-
-    private static String environment(long pid) throws IOException {
-        return Files.readString(Path.of("/proc/" + pid + "/environ"), StandardCharsets.ISO_8859_1);
-    }
-
-    /**
-     * Whether it is in the midst of exec: it has memory (vsize) and no environment yet (env_end). Neither a kernel
-     * thread nor a zombie has memory, and an environment that is empty has an end too. Source: proc(5), stat.
-     */
-    private static boolean becomesAnother(long pid) throws IOException {
-        String stat = Files.readString(Path.of("/proc/" + pid + "/stat"), StandardCharsets.ISO_8859_1);
-        String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
-        return fields.length > 48 && !fields[20].equals("0") && fields[48].equals("0");
-    }
-
-    private static CompletableFuture<String> read(InputStream stream, Process process) {
+    private static CompletableFuture<String> read(InputStream stream, Process process, CommandKind kind) {
         return CompletableFuture.supplyAsync(
                 () -> {
-                    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-                    byte[] buffer = new byte[8192];
                     try (stream) {
-                        for (int n = stream.read(buffer); n >= 0; n = stream.read(buffer)) {
-                            if (bytes.size() + n > MAX_OUTPUT) {
-                                process.destroyForcibly();
-                                throw new UncheckedIOException(new IOException("more than " + MAX_OUTPUT + " bytes"));
-                            }
-                            bytes.write(buffer, 0, n);
-                        }
+                        return kind.printsReport() ? AbridgedOutput.read(stream) : readWhole(stream, process);
                     } catch (IOException e) {
                         throw new UncheckedIOException(e);
                     }
-                    return bytes.toString(StandardCharsets.UTF_8);
                 },
                 Exec::thread);
+    }
+
+    private static String readWhole(InputStream stream, Process process) throws IOException {
+        byte[] bytes = stream.readNBytes(MAX_OUTPUT + 1);
+        if (bytes.length > MAX_OUTPUT) {
+            process.destroyForcibly();
+            throw new IOException("more than " + MAX_OUTPUT + " bytes");
+        }
+        return new String(bytes, StandardCharsets.UTF_8);
     }
 
     private static CompletableFuture<Void> write(OutputStream stream, String text) {
@@ -372,7 +342,7 @@ public final class Exec {
                 Exec::thread);
     }
 
-    private static void thread(Runnable work) {
+    static void thread(Runnable work) {
         Thread thread = new Thread(work, "exec-pipe");
         thread.setDaemon(true);
         thread.start();

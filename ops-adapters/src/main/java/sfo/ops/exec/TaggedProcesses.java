@@ -1,0 +1,117 @@
+package sfo.ops.exec;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+
+/** Finds commands by a variable in their environment, including those that an earlier agent started. */
+final class TaggedProcesses {
+    /** Marks a command that is never killed. The value is the device that it works on. */
+    static final String MUST_FINISH = "SFO_MUST_FINISH";
+
+    /** At most, on a busy machine: from the new memory to the new environment. */
+    private static final Duration EXEC_TAKES = Duration.ofSeconds(1);
+
+    private static final long POLL_MILLIS = 100;
+
+    private TaggedProcesses() {}
+
+    /** Waits for the repairs and resizes of this device. */
+    static void awaitWorkOn(String device, Call call) throws HostException {
+        for (ProcessHandle process : carriers(MUST_FINISH, device)) {
+            awaitIfMustFinish(process, call);
+        }
+    }
+
+    private static void awaitIfMustFinish(ProcessHandle process, Call call) throws HostException {
+        while (carries(process.pid(), MUST_FINISH + "=")) {
+            String name = ProcFs.name(Path.of("/proc/" + process.pid()));
+            if (call.left().isZero()) {
+                throw new HostException(name
+                        + " is still working on the volume and must not be interrupted; wait until it has finished");
+            }
+            try {
+                Thread.sleep(POLL_MILLIS);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new HostException("interrupted while waiting for " + name, e);
+            }
+        }
+    }
+
+    /** Until none is found: one that forks while it is looked for leaves one more. */
+    static int endAll(String variable, String value, Call call) throws HostException {
+        int ended = 0;
+        for (List<ProcessHandle> found = carriers(variable, value);
+                !found.isEmpty();
+                found = carriers(variable, value)) {
+            call.check("stopping leftover processes with " + variable + "=" + value);
+            for (ProcessHandle process : found) {
+                awaitIfMustFinish(process, call);
+            }
+            found.forEach(ProcessHandle::destroyForcibly);
+            for (ProcessHandle process : found) {
+                awaitEnd(process, variable + "=" + value, call);
+            }
+            ended += found.size();
+        }
+        return ended;
+    }
+
+    private static void awaitEnd(ProcessHandle process, String what, Call call) throws HostException {
+        try {
+            process.onExit().get(call.left().toMillis() + 1, TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new HostException("interrupted while stopping process " + process.pid(), e);
+        } catch (ExecutionException | TimeoutException e) {
+            throw new HostException("cannot stop process " + process.pid() + " of " + what, e);
+        }
+    }
+
+    private static List<ProcessHandle> carriers(String variable, String value) {
+        try (Stream<ProcessHandle> all = ProcessHandle.allProcesses()) {
+            return all.filter(process -> carries(process.pid(), variable + "=" + value + "\0"))
+                    .toList();
+        }
+    }
+
+    private static boolean carries(long pid, String prefix) {
+        long until = System.nanoTime() + EXEC_TAKES.toNanos();
+        try {
+            String environment = environment(pid);
+            boolean becomes = true;
+            while (environment.isEmpty() && becomes && System.nanoTime() < until) {
+                becomes = becomesAnother(pid);
+                // once more, also if it no longer does: it may have its environment since
+                environment = environment(pid);
+            }
+            return ("\0" + environment).contains("\0" + prefix);
+        } catch (IOException gone) {
+            return false;
+        }
+    }
+
+    private static String environment(long pid) throws IOException {
+        return Files.readString(Path.of("/proc/" + pid + "/environ"), StandardCharsets.ISO_8859_1);
+    }
+
+    /**
+     * Whether it is in the midst of exec: it has memory (vsize) and no environment yet (env_end). Neither a kernel
+     * thread nor a zombie has memory, and an environment that is empty has an end too. Source: proc(5), stat.
+     */
+    private static boolean becomesAnother(long pid) throws IOException {
+        String stat = Files.readString(Path.of("/proc/" + pid + "/stat"), StandardCharsets.ISO_8859_1);
+        String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
+        return fields.length > 48 && !fields[20].equals("0") && fields[48].equals("0");
+    }
+}
