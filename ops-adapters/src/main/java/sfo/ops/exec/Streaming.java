@@ -6,6 +6,7 @@ import java.io.OutputStream;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import sfo.ops.api.Call;
@@ -16,6 +17,9 @@ import sfo.ops.api.HostException;
  * killed, and sees no end of its input.
  */
 public final class Streaming implements AutoCloseable {
+    /** The exit value of a process that a signal has ended is above this. */
+    private static final int SIGNALED = 128;
+
     private final String words;
     private final Process process;
     private final CompletableFuture<String> errors;
@@ -42,11 +46,7 @@ public final class Streaming implements AutoCloseable {
      * @throws HostException with its own words unless it ends with 0 in time
      */
     public void end(Call call) throws HostException {
-        try {
-            process.getOutputStream().close();
-        } catch (IOException closedByTheCommand) {
-            // its exit code tells
-        }
+        endInput();
         try {
             if (!process.waitFor(call.left().toMillis() + 1, TimeUnit.MILLISECONDS)) {
                 throw new HostException("timed out while running " + words);
@@ -62,6 +62,46 @@ public final class Streaming implements AutoCloseable {
             throw new HostException(
                     words + " exited with status " + process.exitValue() + "; its error output could not be read", e);
         }
+    }
+
+    void endInput() {
+        try {
+            process.getOutputStream().close();
+        } catch (IOException closedByTheCommand) {
+            // its exit code tells
+        }
+    }
+
+    /** The same process, under another name in error messages. */
+    Streaming named(String name) {
+        return new Streaming(name, process, errors);
+    }
+
+    /** Waits for the first byte of output, and consumes it. The command keeps running if this times out. */
+    void awaitOutput(Call call) throws HostException {
+        FutureTask<Integer> first = new FutureTask<>(() -> output().read());
+        Exec.thread(first);
+        try {
+            if (first.get(call.left().toMillis() + 1, TimeUnit.MILLISECONDS) < 0) {
+                end(call);
+                throw new HostException(words + " printed nothing");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new HostException("interrupted while running " + words, e);
+        } catch (TimeoutException e) {
+            throw new HostException("timed out while running " + words, e);
+        } catch (ExecutionException e) {
+            throw new HostException("cannot read the output of " + words + ": " + e.getCause(), e);
+        }
+    }
+
+    void whenKilled(Runnable action) {
+        var unused = process.onExit().thenAccept(ended -> {
+            if (ended.exitValue() > SIGNALED) {
+                action.run();
+            }
+        });
     }
 
     /** With what it has started. */

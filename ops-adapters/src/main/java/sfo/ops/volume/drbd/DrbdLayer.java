@@ -19,6 +19,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Suspension;
 import sfo.ops.exec.Tools;
 import sfo.ops.server.RunFiles;
 import sfo.ops.volume.BlockStat;
@@ -28,17 +29,12 @@ import sfo.ops.volume.BlockStat;
  * nothing, and a resource works the same without it. It exists so that a snapshot can be inserted while DRBD runs.
  * Call with the monitor of the {@link DrbdVolume} held.
  */
-record DrbdLayer(Exec exec, String name, Path disk) {
+record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
     private static final int SECTOR = 512;
     private static final int CHUNK_SECTORS = 256;
     private static final Pattern MERGE = Pattern.compile(" snapshot-merge (\\d+)/\\d+ (\\d+)");
-    /** One process, so that the death of the agent cannot leave the layer suspended. */
-    private static final String WHILE_SUSPENDED = """
-            layer=$1; shift
-            dmsetup --noudevrules --nolockfs suspend "$layer" && dmsetup --noudevrules "$@"
-            status=$?
-            dmsetup --noudevrules resume "$layer" && exit $status
-            """;
+    /** Longer than the 5 s for which {@code dmsetup remove --retry} tries. */
+    private static final Duration LONGEST_SUSPENSION = Duration.ofSeconds(8);
 
     enum Use {
         DRILL,
@@ -109,10 +105,11 @@ record DrbdLayer(Exec exec, String name, Path disk) {
         }
     }
 
-    /** Ends a suspension that a killed command has left. */
-    void resume(Call call) throws HostException {
+    /** Ends an interrupted suspension. Earlier releases left no record of theirs. */
+    void recover(Call call) throws HostException {
+        suspension.recover();
         if (device().isPresent()) {
-            dm(call, "resume", name);
+            dm(call, "--nolockfs", "resume", name);
         }
     }
 
@@ -141,7 +138,10 @@ record DrbdLayer(Exec exec, String name, Path disk) {
             dm(call, "create", "--notable", nameOf(use));
             dm(call, "load", nameOf(use), "--table", table);
             dm(call, "load", name, "--table", table(sectors, true));
-            whileSuspended(call, "resume", nameOf(use));
+            if (!whileSuspended(call, "resume", nameOf(use))) {
+                drop(use, call);
+                throw new HostException("the snapshot of " + disk + " took too long, and may have missed a write");
+            }
         } finally {
             exec.need(call, "losetup", "--detach", loop); // takes effect when the snapshot is removed
         }
@@ -155,13 +155,11 @@ record DrbdLayer(Exec exec, String name, Path disk) {
 
     void drop(Use use, Call call) throws HostException {
         if (snapshot(use).isPresent()) {
-            dm(
-                    call,
-                    "load",
-                    name,
-                    "--table",
-                    table(sectors(required()), snapshots().size() > 1));
+            // In this order, an interruption cannot leave a snapshot that the layer's writes bypass.
             whileSuspended(call, "remove", "--retry", nameOf(use));
+            if (snapshots().isEmpty()) {
+                swap(table(sectors(required()), false), call);
+            }
         }
     }
 
@@ -220,20 +218,32 @@ record DrbdLayer(Exec exec, String name, Path disk) {
 
     private void swap(String table, Call call) throws HostException {
         dm(call, "load", name, "--table", table);
-        dm(call, "--nolockfs", "resume", name);
+        whileSuspended(call, "--nolockfs", "resume", name);
     }
 
-    private void whileSuspended(Call call, String... arguments) throws HostException {
-        List<String> argv = new ArrayList<>(List.of("sh", "-c", WHILE_SUSPENDED, "sh", name));
-        argv.addAll(List.of(arguments));
-        exec.need(call, argv, "");
+    /** Runs dmsetup while the layer is suspended. Returns whether the suspension lasted until that had finished. */
+    private boolean whileSuspended(Call call, String... arguments) throws HostException {
+        Path state = Path.of("/sys/block").resolve(required().getFileName()).resolve("dm/suspended");
+        var commands = new Suspension.Commands(
+                dmsetup("--nolockfs", "suspend", name), dmsetup("--nolockfs", "resume", name), LONGEST_SUSPENSION);
+        return suspension.during(commands, call, () -> {
+            dm(call, arguments);
+            return DrbdFiles.read(state).orElse("").startsWith("1");
+        });
     }
 
-    /** udev must not see the file system here, because it has the UUID of the volume. */
     private String dm(Call call, String... arguments) throws HostException {
-        List<String> argv = new ArrayList<>(List.of("dmsetup", "--noudevrules"));
+        return exec.need(call, dmsetup(arguments), "");
+    }
+
+    /**
+     * udev must not see the file system here, because it has the UUID of the volume. Nothing waits for udev either: the
+     * kernel creates /dev/dm-N itself.
+     */
+    private static List<String> dmsetup(String... arguments) {
+        List<String> argv = new ArrayList<>(List.of("dmsetup", "--noudevrules", "--noudevsync"));
         argv.addAll(List.of(arguments));
-        return exec.need(call, argv, "");
+        return argv;
     }
 
     /** Not every file system supports direct I/O. */

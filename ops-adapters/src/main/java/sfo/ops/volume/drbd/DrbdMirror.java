@@ -110,13 +110,14 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         ticking = watcher.scheduleWithFixedDelay(this::tick, 0, 1, TimeUnit.SECONDS);
     }
 
-    /** A reboot removes the resource file of a managed volume. */
+    /** Ends interrupted suspensions, and writes the resource file of a managed volume, which a reboot removes. */
     private static void restore(DrbdVolume side) {
         try {
             Volume volume = side.file.need().volume();
-            side.publish(volume);
             if (side.backing(volume).isPresent()) {
-                side.layer(volume).resume(Call.within(LOOK));
+                side.freeze().recover();
+                side.publish(volume);
+                side.layer(volume).recover(Call.within(LOOK));
             }
         } catch (HostException e) {
             LOG.warn("Cannot configure DRBD for {}/{}: {}", side.file.group, side.file.volume, e.getMessage());
@@ -166,15 +167,16 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     /** Of the blocks of a managed volume; empty for any other. */
     public Optional<Snapshots> snapshots(String group, String volume) throws HostException {
         DrbdVolume side = side(group, volume);
-        return side.file
+        Optional<Volume> managed = side.file
                 .record()
                 .map(MirrorRecord::volume)
-                .filter(it -> it.managedDrbd().isPresent())
-                .map(it -> new SnapshotImages(
-                        group,
-                        it,
-                        data.resolve(group),
-                        new DrbdCopies.ForImage(exec, side, it, new FileSystemFreeze(exec, () -> managedDevice(it)))));
+                .filter(it -> it.managedDrbd().isPresent());
+        if (managed.isEmpty()) {
+            return Optional.empty();
+        }
+        var freeze = new FileSystemFreeze(side.freeze(), () -> managedDevice(managed.get()));
+        return Optional.of(new SnapshotImages(
+                group, managed.get(), data.resolve(group), new DrbdCopies.ForImage(exec, side, managed.get(), freeze)));
     }
 
     @Override

@@ -61,10 +61,7 @@ record DrbdOlderCopy(DrbdVolume side, Volume volume, DrbdLayer layer) {
     }
 
     private void begin(DrbdStatus now, Call call) throws HostException {
-        if (isAtRest(now)
-                && layer.device().isPresent()
-                && layer.snapshot(Use.OLDER).isEmpty()
-                && space().isAmple()) {
+        if (isAtRest(now) && layer.device().isPresent() && !layer.isUsable(Use.OLDER, call) && space().isAmple()) {
             boolean consistent = false;
             try {
                 layer.take(Use.OLDER, layer.bytes(), saving(), call);

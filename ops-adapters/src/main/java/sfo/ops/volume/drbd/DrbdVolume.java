@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Suspension;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.DiskIdFile;
 import sfo.ops.volume.SplitBrainCopy;
@@ -109,7 +110,16 @@ final class DrbdVolume {
         Path device = backing(volume)
                 .orElseThrow(
                         () -> new HostException("volume " + volume.name() + " has no managed disk on this appliance"));
-        return new DrbdLayer(exec, "sfo-" + volume.managedDrbd().orElseThrow().id(), device);
+        return new DrbdLayer(exec, "sfo-" + volume.managedDrbd().orElseThrow().id(), device, suspension("suspended"));
+    }
+
+    /** Freezes the file system of a managed volume. */
+    Suspension freeze() throws HostException {
+        return suspension("frozen");
+    }
+
+    private Suspension suspension(String suffix) throws HostException {
+        return new Suspension(exec, files().run().resolve(file.group + "." + file.volume + "." + suffix));
     }
 
     DrbdOlderCopy older(Volume volume) throws HostException {

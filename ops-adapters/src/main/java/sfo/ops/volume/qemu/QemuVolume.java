@@ -19,6 +19,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Native;
+import sfo.ops.exec.Suspension;
 import sfo.ops.volume.DiskProbe;
 import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.StorageNetwork;
@@ -113,7 +114,9 @@ final class QemuVolume {
                 sides.look(this);
             }
         });
-        this.frozen = new FileSystemFreeze(exec, front::disk);
+        Suspension freeze = new Suspension(exec, folder.resolve("frozen"));
+        freeze.recover();
+        this.frozen = new FileSystemFreeze(freeze, front::disk);
         this.hold = new WriteHold(folder.resolve("hold"));
         this.vote = new VoteHold(
                 records.resolve(name + ".hold"), folder.resolve("held"), lock.newCondition(), () -> sides.tell(this));
