@@ -4,6 +4,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -16,8 +18,13 @@ import sfo.protocol.plan.Resource.CheckedFileSystem;
 
 /** Checks and repairs the file system of a volume that may be damaged, before it is mounted. */
 public final class FileSystemCheck implements Adapter<CheckedFileSystem> {
+    private static final Logger LOG = LoggerFactory.getLogger(FileSystemCheck.class);
+
     /** Lower exit codes of e2fsck mean that the file system is clean now. */
     private static final int E2FSCK_UNCORRECTED = 4;
+
+    /** xfs_repair has changed nothing, because the log holds changes or cannot be read. */
+    private static final int XFS_DIRTY_LOG = 2;
 
     private static final int REPORTED_CHARACTERS = 500;
 
@@ -68,9 +75,15 @@ public final class FileSystemCheck implements Adapter<CheckedFileSystem> {
         }
         Volume volume = resource.volume();
         String disk = disks.apply(resource.group(), volume).toString();
+        Optional<String> unreplayed = new LogReplay(exec, volume, disk, point(resource)).run(call);
         Exec.Output result = switch (volume.fileSystem()) {
-            case EXT4 -> exec.run(call, "e2fsck", "-f", "-y", disk);
-            case XFS -> repairXfs(resource, disk, call);
+            case EXT4 -> {
+                if (unreplayed.isPresent()) {
+                    requireLossAccepted(resource, unreplayed.get());
+                }
+                yield exec.run(call, "e2fsck", "-f", "-y", disk);
+            }
+            case XFS -> repairXfs(resource, disk, unreplayed, call);
             // The btrfs manual warns against an unattended --repair.
             case BTRFS -> exec.run(call, "btrfs", "check", "--readonly", disk);
             case ZFS -> throw new IllegalArgumentException("ZFS has no offline check");
@@ -86,15 +99,17 @@ public final class FileSystemCheck implements Adapter<CheckedFileSystem> {
     /** Makes only the repairs that need no decision, and returns the checker's report if damage is left. */
     public Optional<String> safeCheck(String group, Volume volume, Call call) throws HostException {
         String disk = disks.apply(group, volume).toString();
+        Optional<String> unreplayed =
+                new LogReplay(exec, volume, disk, point(new CheckedFileSystem(group, volume))).run(call);
         Exec.Output result = switch (volume.fileSystem()) {
-            case EXT4 -> exec.run(call, "e2fsck", "-p", disk);
-            case XFS -> {
-                replayXfs(new CheckedFileSystem(group, volume), disk, call);
-                yield exec.run(call, "xfs_repair", "-n", disk);
-            }
+            case EXT4 -> exec.run(call, "e2fsck", unreplayed.isPresent() ? "-n" : "-p", disk);
+            case XFS -> exec.run(call, "xfs_repair", "-n", disk);
             case BTRFS -> exec.run(call, "btrfs", "check", "--readonly", disk);
             case ZFS -> throw new IllegalArgumentException("ZFS has no offline check");
         };
+        if (unreplayed.isPresent()) {
+            return Optional.of(unreplayed.get() + " " + report(result));
+        }
         return Optional.of(report(result)).filter(report -> isDamaged(volume, result));
     }
 
@@ -107,27 +122,23 @@ public final class FileSystemCheck implements Adapter<CheckedFileSystem> {
         return report.substring(Math.max(0, report.length() - REPORTED_CHARACTERS));
     }
 
-    /** Only a mount replays the log. A log that cannot be replayed has to be discarded. */
-    private Exec.Output repairXfs(CheckedFileSystem resource, String disk, Call call) throws HostException {
-        return replayXfs(resource, disk, call)
-                ? exec.run(call, "xfs_repair", disk)
-                : exec.run(call, "xfs_repair", "-L", disk);
+    private Exec.Output repairXfs(CheckedFileSystem resource, String disk, Optional<String> unreplayed, Call call)
+            throws HostException {
+        Exec.Output result = exec.run(call, "xfs_repair", disk);
+        if (result.exit() != XFS_DIRTY_LOG) {
+            return result;
+        }
+        requireLossAccepted(resource, unreplayed.orElse("it is still dirty after a mount"));
+        return exec.run(call, "xfs_repair", "-L", disk);
     }
 
-    private boolean replayXfs(CheckedFileSystem resource, String disk, Call call) throws HostException {
-        CreatedDirectories.make(point(resource));
-        boolean replayed = exec.run(
-                        call,
-                        "mount",
-                        "-t",
-                        "xfs",
-                        "-o",
-                        "nouuid",
-                        disk,
-                        point(resource).toString())
-                .ok();
-        revert(resource, Facts.NOTHING, call);
-        return replayed;
+    private static void requireLossAccepted(CheckedFileSystem resource, String evidence) throws HostException {
+        String problem = "the log of volume " + resource.volume().name() + " cannot be replayed (" + evidence + ")";
+        if (!resource.lossAccepted()) {
+            throw new HostException(problem + ", and a repair may discard the changes in it; the log was kept;"
+                    + " to repair the volume anyway, repeat the command with --accept-loss");
+        }
+        LOG.warn("{}: {}; repairing it with --accept-loss", resource.group(), problem);
     }
 
     @Override

@@ -104,13 +104,30 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
         }
         if (mount.isEmpty()) {
             CreatedDirectories.make(point);
-            Mounts.mount(exec, disk, resource.volume().fileSystem(), copies, point, call);
+            mount(resource, point, call);
         }
         try {
             stamp(resource, point);
         } catch (HostException e) {
             if (mount.isEmpty()) {
                 Mounts.unmount(exec, point, call);
+            }
+            throw e;
+        }
+    }
+
+    private void mount(MountedVolume resource, Path point, Call call) throws HostException {
+        Volume.FileSystem type = resource.volume().fileSystem();
+        try {
+            Mounts.mount(exec, disk(resource), type, copies, point, call);
+        } catch (HostException e) {
+            boolean repairable = !copies && (type == Volume.FileSystem.EXT4 || type == Volume.FileSystem.XFS);
+            if (repairable && LogReplay.indicatesDamage(String.valueOf(e.getMessage()))) {
+                throw new HostException(
+                        e.getMessage() + " If the disk works and no appliance can mount the volume, a repair is needed,"
+                                + " which may discard its latest changes: sfo resume " + resource.group()
+                                + " --accept-loss",
+                        e);
             }
             throw e;
         }

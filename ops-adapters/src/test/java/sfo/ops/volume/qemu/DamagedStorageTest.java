@@ -103,8 +103,63 @@ class DamagedStorageTest {
     }
 
     private void check(Volume volume) throws Exception {
-        new FileSystemCheck(rig.exec, (group, v) -> rig.a.mirror.disk(group, v.name()), rig.a.run)
-                .apply(new Resource.CheckedFileSystem(GROUP, volume), call());
+        checker(rig.exec).apply(new Resource.CheckedFileSystem(GROUP, volume), call());
+    }
+
+    private FileSystemCheck checker(Exec exec) {
+        return new FileSystemCheck(exec, (group, v) -> rig.a.mirror.disk(group, v.name()), rig.a.run);
+    }
+
+    /** The file "letter" exists only in the log. */
+    private Volume withDirtyLog(Volume.FileSystem type) throws Exception {
+        Volume volume = formatted(type);
+        onDisk("mount --mkdir $0 $1; echo flushed >$1/letter; sync $1/letter; xfs_io -x -c shutdown $1; umount $1");
+        return volume;
+    }
+
+    private String onDisk(String script) throws Exception {
+        return rig.exec.need(
+                call(),
+                "sh",
+                "-ec",
+                script,
+                rig.a.mirror.disk(GROUP, "v1").toString(),
+                rig.a.point().toString());
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            value = {
+                "EXT4 | debugfs -w -R 'zap_block -f <8> 0' $0",
+                // Overwrites the UUID in the header of each log record.
+                "XFS | at=$(xfs_db -r -c sb -c 'addr logstart' -c daddr $0); for n in $(seq 0 63); do xfs_io -c 'pwrite '$(((${at##* } + n) * 512 + 304))' 16' $0; done"
+            })
+    void damagedLogIsDiscardedOnlyIfLossIsAccepted(Volume.FileSystem type, String damage) throws Exception {
+        Volume volume = withDirtyLog(type);
+        onDisk(damage);
+        assertThat(checker(rig.exec).safeCheck(GROUP, volume, call())).isPresent();
+        assertThatThrownBy(() -> check(volume)).hasMessageContaining("--accept-loss");
+        assertThatThrownBy(() -> rig.a.mount(volume, claim)).hasMessageContaining("--accept-loss");
+
+        checker(rig.exec).apply(new Resource.CheckedFileSystem(GROUP, volume, true), call());
+        onDisk("mount --mkdir $0 $1; umount $1");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"EXT4", "XFS"})
+    void soundLogSurvivesAnUnrelatedMountFailure(Volume.FileSystem type) throws Exception {
+        Volume volume = withDirtyLog(type);
+        Exec outOfMemory = new Exec(argv -> argv.get(0).equals("mount")
+                ? List.of("sh", "-c", "echo 'mount(2) system call failed: Cannot allocate memory.' >&2; exit 32")
+                : argv);
+        assertThatThrownBy(
+                        () -> checker(outOfMemory).apply(new Resource.CheckedFileSystem(GROUP, volume, true), call()))
+                .hasMessageContaining("Cannot allocate memory");
+
+        check(volume);
+        assertThat(onDisk("mount $0 $1; cat $1/letter; umount $1")).isEqualTo("flushed\n");
     }
 
     @ParameterizedTest

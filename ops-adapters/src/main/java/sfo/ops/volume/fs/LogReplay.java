@@ -1,0 +1,65 @@
+package sfo.ops.volume.fs;
+
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.protocol.model.Volume;
+
+/**
+ * Has the kernel replay the log of a file system, by mounting it at {@code point}. The repair tools cannot be left to do
+ * that: xfs_repair never replays, and e2fsck clears a damaged journal without asking, even with {@code -p}.
+ */
+record LogReplay(Exec exec, Volume volume, String disk, Path point) {
+    /** How mount words EUCLEAN, EBADMSG, EIO and EINVAL. It also fails for lack of memory, a module or a loop device. */
+    private static final Pattern DAMAGE = Pattern.compile(
+            "Structure needs cleaning|Bad message|can't read superblock|Input/output error|bad superblock");
+
+    /** Whether this error of mount means that the kernel has rejected what is on the disk. */
+    static boolean indicatesDamage(String error) {
+        return DAMAGE.matcher(error).find();
+    }
+
+    /**
+     * Returns the error of mount if damage may have left changes in the log.
+     *
+     * @throws HostException if the mount fails for another reason, so that the log may be sound
+     */
+    Optional<String> run(Call call) throws HostException {
+        if (!mayBeDirty(call)) {
+            return Optional.empty();
+        }
+        String type = volume.fileSystem().name().toLowerCase(Locale.ROOT);
+        String options = volume.fileSystem() == Volume.FileSystem.XFS ? "nouuid" : "errors=remount-ro";
+        CreatedDirectories.make(point);
+        Exec.Output mount = exec.run(call, "mount", "-t", type, "-o", options, disk, point.toString());
+        Mounts.unmount(exec, point, call);
+        if (mount.ok() || !mayBeDirty(call)) {
+            return Optional.empty();
+        }
+        String error = mount.err().lines().findFirst().orElse("mount exited with status " + mount.exit());
+        if (!indicatesDamage(error)) {
+            throw new HostException("cannot mount volume " + volume.name() + " to replay its log (" + error
+                    + "); the log was kept; see dmesg, fix the cause and try again");
+        }
+        return Optional.of(error);
+    }
+
+    private boolean mayBeDirty(Call call) throws HostException {
+        return switch (volume.fileSystem()) {
+            // dumpe2fs prints the features before it fails on a damaged journal. It prints none of a damaged
+            // superblock.
+            case EXT4 ->
+                exec.run(call, "dumpe2fs", "-h", disk)
+                        .out()
+                        .lines()
+                        .filter(line -> line.startsWith("Filesystem features:"))
+                        .allMatch(features -> features.contains("needs_recovery"));
+            case XFS -> true;
+            case BTRFS, ZFS -> false; // They are never repaired, so their logs are not at risk.
+        };
+    }
+}
