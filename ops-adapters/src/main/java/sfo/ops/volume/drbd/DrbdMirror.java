@@ -409,7 +409,8 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
             }
             DrbdStatus now = side.up(volume, call);
             boolean alone = !source && !ours && !now.isConnected() && side.wroteAlone(volume, call);
-            Optional<String> unfit = DrbdStates.unfit(DrbdVolume.resource(volume), now, ours, alone);
+            Optional<String> unfit = DrbdStates.unfit(
+                    DrbdVolume.resource(volume), now, ours, alone, alone && side.hasDiverged(volume, now, call));
             if (unfit.isPresent()) {
                 throw new HostException(unfit.get());
             }

@@ -17,8 +17,9 @@ final class DrbdStates {
      * @param record what was recorded of this side
      * @param now what the kernel says; empty while the resource is not up
      * @param alone whether DRBD's own metadata tells of writes that the other side lacks
+     * @param diverged whether DRBD has detected a split brain
      */
-    static MirrorState of(MirrorRecord record, Optional<DrbdStatus> now, boolean alone) {
+    static MirrorState of(MirrorRecord record, Optional<DrbdStatus> now, boolean alone, boolean diverged) {
         String resource = record.volume().drbd().orElseThrow();
         boolean primary = now.filter(DrbdStatus::isPrimary).isPresent();
         if (record.role() == Role.PRIMARY && !primary) {
@@ -29,7 +30,9 @@ final class DrbdStates {
         if (now.isEmpty()) {
             return record.state(record.role(), lost(record), 0, "DRBD resource " + resource + " is not up");
         }
-        return primary ? primary(record, now.get(), resource) : replica(record, now.get(), resource);
+        return primary
+                ? primary(record, now.get(), resource, diverged)
+                : replica(record, now.get(), resource, diverged);
     }
 
     /**
@@ -37,8 +40,9 @@ final class DrbdStates {
      *
      * @param ours whether it is one already
      * @param alone whether this side has writes that the other one lacks, and cannot get now
+     * @param diverged whether DRBD has detected a split brain
      */
-    static Optional<String> unfit(String resource, DrbdStatus now, boolean ours, boolean alone) {
+    static Optional<String> unfit(String resource, DrbdStatus now, boolean ours, boolean alone, boolean diverged) {
         String why = "";
         if (now.isPrimary() && !ours) {
             why = " is already primary on this appliance; unmount it, then run: drbdadm secondary " + resource;
@@ -46,16 +50,17 @@ final class DrbdStates {
             why =
                     " is Inconsistent on both appliances; on the appliance with the correct data, run: drbdadm primary --force "
                             + resource + ", then drbdadm secondary " + resource;
+        } else if (alone && diverged) {
+            why = " is disconnected: " + splitBrain(resource);
         } else if (alone) {
             why =
                     " is disconnected and has local writes that the peer does not have; run on both appliances: drbdadm adjust "
-                            + resource + "; after a split brain, run drbdadm connect --discard-my-data " + resource
-                            + " on the appliance whose writes you want to discard";
+                            + resource;
         }
         return why.isEmpty() ? Optional.empty() : Optional.of("DRBD resource " + resource + why);
     }
 
-    private static MirrorState primary(MirrorRecord record, DrbdStatus now, String resource) {
+    private static MirrorState primary(MirrorRecord record, DrbdStatus now, String resource, boolean diverged) {
         if (record.role() != Role.PRIMARY) {
             return record.state(
                     Role.PRIMARY,
@@ -86,12 +91,12 @@ final class DrbdStates {
                     .withResync(now.resync());
         }
         String why = now.connection().equals("StandAlone") && !record.session().isEmpty()
-                ? dropped(resource)
+                ? standAlone(resource, diverged)
                 : "DRBD: " + now.connection();
         return record.state(Role.PRIMARY, Sync.SOLO, now.outOfSync(), why);
     }
 
-    private static MirrorState replica(MirrorRecord record, DrbdStatus now, String resource) {
+    private static MirrorState replica(MirrorRecord record, DrbdStatus now, String resource, boolean diverged) {
         switch (now.disk()) {
             case "UpToDate", "Consistent" -> {}
             case "Inconsistent" -> {
@@ -119,7 +124,7 @@ final class DrbdStates {
             return record.state(record.role(), Sync.CLEAN, 0, "");
         }
         if (record.role() == Role.SECONDARY && now.isStandAlone() && !DrbdLink.hasSpares(record.volume())) {
-            return record.state(Role.SECONDARY, Sync.FAILED, 0, dropped(resource));
+            return record.state(Role.SECONDARY, Sync.FAILED, 0, standAlone(resource, diverged));
         }
         return record.state(record.role(), lost(record), 0, "DRBD: " + now.connection());
     }
@@ -136,9 +141,15 @@ final class DrbdStates {
                 : state + "; repair the disk, then run: drbdadm attach " + resource;
     }
 
-    /** DRBD goes by itself to StandAlone for no other reason than these. */
-    private static String dropped(String resource) {
-        return "DRBD dropped the connection: the replicas have diverged (split brain) or their settings differ (see dmesg); on the appliance whose writes you want to discard, run: drbdadm connect --discard-my-data "
-                + resource + ", then on the other appliance: drbdadm connect " + resource;
+    private static String standAlone(String resource, boolean diverged) {
+        return diverged
+                ? "DRBD dropped the connection: " + splitBrain(resource)
+                : "DRBD is not connected (StandAlone); if it stays so while both agents run, see dmesg on both appliances";
+    }
+
+    private static String splitBrain(String resource) {
+        return "the replicas have diverged (split brain); to discard the writes of a secondary, run there: drbdadm disconnect "
+                + resource + ", then drbdadm connect --discard-my-data " + resource
+                + ", then on the other appliance: drbdadm adjust " + resource;
     }
 }

@@ -32,7 +32,8 @@ public record DrbdStatus(
         long outOfSync,
         long bytes,
         boolean quorum,
-        boolean frozen) {
+        boolean frozen,
+        String minor) {
     private static final Pattern NODE = Pattern.compile(" peer-node-id:(\\d+)");
 
     /** Empty if the resource is not up. */
@@ -77,7 +78,8 @@ public record DrbdStatus(
                 1024 * Long.parseLong(said.getOrDefault("peer-device out-of-sync", "0")),
                 1024 * Long.parseLong(said.getOrDefault("device size", "0")),
                 !"no".equals(said.get("device quorum")),
-                said.getOrDefault("resource suspended", "").contains("fencing")));
+                said.getOrDefault("resource suspended", "").contains("fencing"),
+                said.getOrDefault("device minor", "")));
     }
 
     public boolean isPrimary() {

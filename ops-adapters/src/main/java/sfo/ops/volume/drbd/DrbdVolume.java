@@ -6,6 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
@@ -28,6 +30,8 @@ import sfo.protocol.model.Volume;
  * monitor held.
  */
 final class DrbdVolume {
+    private static final Logger LOG = LoggerFactory.getLogger(DrbdVolume.class);
+
     /** A disk that has failed is tried again this often. */
     private static final Duration REATTACH = Duration.ofMinutes(1);
 
@@ -221,7 +225,25 @@ final class DrbdVolume {
         boolean ended =
                 of.role() == Role.PRIMARY && now.filter(DrbdStatus::isPrimary).isEmpty();
         return DrbdStates.of(
-                of, now, ended && !discardable.isSet() && !detached.isSet() && wroteAlone(of.volume(), call));
+                of,
+                now,
+                ended && !discardable.isSet() && !detached.isSet() && wroteAlone(of.volume(), call),
+                now.isPresent() && hasDiverged(of.volume(), now.get(), call));
+    }
+
+    /** Whether DRBD has ended the connection because of a split brain. A log that cannot be read is no evidence. */
+    boolean hasDiverged(Volume volume, DrbdStatus now, Call call) {
+        if (!now.isStandAlone()) {
+            return false;
+        }
+        try {
+            String log = exec.pipe(call, List.of("dmesg"), List.of("grep", "--text", "drbd"))
+                    .out();
+            return DrbdKernelLog.showsSplitBrain(log, resource(volume), now.minor());
+        } catch (HostException e) {
+            LOG.warn("Cannot search the kernel log for a split brain of {}: {}", resource(volume), e.getMessage());
+            return false;
+        }
     }
 
     /** The disk below the resource, which can be read whatever its role. */

@@ -62,11 +62,15 @@ class DrbdStatesTest {
     }
 
     private static MirrorState state(Role role, Sync sync, String said, boolean alone) {
+        return state(role, sync, said, alone, false);
+    }
+
+    private static MirrorState state(Role role, Sync sync, String said, boolean alone, boolean diverged) {
         MirrorRecord record = MirrorRecord.fresh("g1", VOLUME)
                 .under(new Claim(3, "a", "0123456789"))
                 .linked("session", "", Optional.empty())
                 .as(role, sync, SINCE);
-        return DrbdStates.of(record, DrbdStatus.parse(said), alone);
+        return DrbdStates.of(record, DrbdStatus.parse(said), alone, diverged);
     }
 
     private static void assertIs(MirrorState state, Role role, Sync sync) {
@@ -76,7 +80,7 @@ class DrbdStatesTest {
     }
 
     private static Optional<String> unfit(String said, boolean ours, boolean alone) {
-        return DrbdStates.unfit("r0", DrbdStatus.parse(said).orElseThrow(), ours, alone);
+        return DrbdStates.unfit("r0", DrbdStatus.parse(said).orElseThrow(), ours, alone, false);
     }
 
     @Test
@@ -101,8 +105,12 @@ class DrbdStatesTest {
         assertThat(unfit(PRIMARY, false, false))
                 .hasValueSatisfying(why -> assertThat(why).contains("is already primary", "drbdadm secondary r0"));
         assertThat(unfit(SPLIT, false, true))
-                .hasValueSatisfying(why ->
-                        assertThat(why).contains("has local writes", "drbdadm adjust r0", "--discard-my-data r0"));
+                .hasValueSatisfying(why -> assertThat(why)
+                        .contains("has local writes", "drbdadm adjust r0")
+                        .doesNotContain("discard"));
+        assertThat(DrbdStates.unfit("r0", DrbdStatus.parse(SPLIT).orElseThrow(), false, true, true)
+                        .orElseThrow())
+                .contains("--discard-my-data r0");
         String made = said("Secondary", "Connected role:Secondary", "Inconsistent", "Established", "Inconsistent", 0);
         assertThat(unfit(made, true, false))
                 .hasValueSatisfying(why ->
@@ -141,7 +149,7 @@ class DrbdStatesTest {
                 Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/sdb", "b", "/dev/sdb"))));
         MirrorRecord record = MirrorRecord.fresh("g1", managed).as(Role.PRIMARY, Sync.REPLICATING, SINCE);
         Optional<DrbdStatus> frozen = DrbdStatus.parse(ALONE.replace(" suspended:no", " suspended:fencing"));
-        assertIs(DrbdStates.of(record, frozen, false), Role.PRIMARY, Sync.BLOCKED);
+        assertIs(DrbdStates.of(record, frozen, false, false), Role.PRIMARY, Sync.BLOCKED);
     }
 
     @Test
@@ -171,12 +179,19 @@ class DrbdStatesTest {
 
     @Test
     void aSplitBrainIsNamedOnBothSidesWithTheCommandsThatMendIt() {
-        MirrorState replica = state(Role.SECONDARY, Sync.LOST, SPLIT, false);
+        MirrorState replica = state(Role.SECONDARY, Sync.LOST, SPLIT, false, true);
         assertIs(replica, Role.SECONDARY, Sync.FAILED);
         assertThat(replica.detail()).contains("split brain", "drbdadm connect --discard-my-data r0");
-        MirrorState primary = state(Role.PRIMARY, Sync.SOLO, SPLIT_PRIMARY, false);
+        MirrorState primary = state(Role.PRIMARY, Sync.SOLO, SPLIT_PRIMARY, false, true);
         assertIs(primary, Role.PRIMARY, Sync.SOLO);
         assertThat(primary.detail()).contains("split brain");
+    }
+
+    @Test
+    void standAloneIsNoEvidenceOfASplitBrain() {
+        assertThat(state(Role.SECONDARY, Sync.LOST, SPLIT, false).detail()).doesNotContain("split brain", "discard");
+        assertThat(state(Role.PRIMARY, Sync.SOLO, SPLIT_PRIMARY, false).detail())
+                .doesNotContain("split brain", "discard");
     }
 
     @Test
