@@ -92,7 +92,9 @@ final class AdapterStory {
         lab.must("b", "drbdadm primary --force r0; " + write + "; drbdadm secondary r0; drbdadm connect r0");
         Hands.expect(hands.ask(whoHungUp(), 3, "state"), "(split brain)");
         Hands.expect(block("a").equals(block("b")) ? "resolved" : "left as it is", "left as it is");
-        lab.must("b", "drbdadm disconnect r0; drbdadm connect --discard-my-data r0");
+        lab.must(
+                "b",
+                "[ $(drbdadm cstate r0) = StandAlone ] || drbdadm disconnect r0; drbdadm connect --discard-my-data r0");
         lab.must("a", "drbdadm adjust r0" + until("dstate", "UpToDate/UpToDate"));
         Hands.expect(block("b"), block("a"));
 

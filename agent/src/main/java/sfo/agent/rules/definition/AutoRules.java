@@ -178,7 +178,8 @@ public final class AutoRules {
                     service.destination(),
                     "a destination that has a snapshot in common with the volume, or no snapshots of " + service.name()
                             + "; it has " + String.join(", ", there)
-                            + "; to send a new full copy, delete these snapshots at the destination (zfs destroy -r, btrfs subvolume delete)");
+                            + "; they may be the only copy of older data, so send a new full copy to another"
+                            + " destination, or move them aside first");
         }
         return last;
     }

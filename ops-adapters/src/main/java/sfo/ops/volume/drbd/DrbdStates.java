@@ -149,7 +149,7 @@ final class DrbdStates {
 
     private static String splitBrain(String resource) {
         return "the replicas have diverged (split brain); to discard the writes of a secondary, run there: drbdadm disconnect "
-                + resource + ", then drbdadm connect --discard-my-data " + resource
+                + resource + " (unless it is StandAlone), then drbdadm connect --discard-my-data " + resource
                 + ", then on the other appliance: drbdadm adjust " + resource;
     }
 }
