@@ -143,7 +143,7 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
                 throw new HostException("the snapshot of " + disk + " took too long, and may have missed a write");
             }
         } finally {
-            exec.need(call, "losetup", "--detach", loop); // takes effect when the snapshot is removed
+            detach(loop);
         }
         return snapshot(use).orElseThrow(() -> new HostException("the snapshot " + nameOf(use) + " has vanished"));
     }
@@ -172,7 +172,7 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
             try {
                 swap("0 " + sectors + " snapshot-merge " + disk + " " + loop + " P " + CHUNK_SECTORS, call);
             } finally {
-                exec.need(call, "losetup", "--detach", loop);
+                detach(loop);
             }
         }
         while (!isMerged(call)) {
@@ -250,6 +250,11 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
     private String attach(Path store, Call call) throws HostException {
         Exec.Output direct = exec.run(call, "losetup", "--find", "--show", "--direct-io=on", store.toString());
         return (direct.ok() ? direct.out() : exec.need(call, "losetup", "--find", "--show", store.toString())).strip();
+    }
+
+    /** Takes effect when the snapshot is removed. It must also run after the caller's deadline. */
+    private void detach(String loop) throws HostException {
+        exec.need(Call.within(Duration.ofSeconds(10)), "losetup", "--detach", loop);
     }
 
     /** It has room for every chunk, and for their index. */
