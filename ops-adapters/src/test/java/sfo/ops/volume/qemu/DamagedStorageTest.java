@@ -133,8 +133,8 @@ class DamagedStorageTest {
             quoteCharacter = '"',
             value = {
                 "EXT4 | debugfs -w -R 'zap_block -f <8> 0' $0",
-                // Overwrites the UUID in the header of each log record.
-                "XFS | at=$(xfs_db -r -c sb -c 'addr logstart' -c daddr $0); for n in $(seq 0 63); do xfs_io -c 'pwrite '$(((${at##* } + n) * 512 + 304))' 16' $0; done"
+                // Overwrites the version in the header of each log record.
+                "XFS | at=$(xfs_db -r -c sb -c 'addr logstart' -c daddr $0); for n in $(seq 0 63); do xfs_io -c 'pwrite '$(((${at##* } + n) * 512 + 8))' 4' $0; done"
             })
     void damagedLogIsDiscardedOnlyIfLossIsAccepted(Volume.FileSystem type, String damage) throws Exception {
         Volume volume = withDirtyLog(type);
