@@ -288,18 +288,7 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
 
     private GroupViews.Known known(GroupState state) {
         Optional<String> shown = state.openOperation().or(state::servingSaga);
-        return new GroupViews.Known(
-                state,
-                standing(state),
-                memory.replicas().states(),
-                List.copyOf(memory.liveness().heartbeats().keySet()),
-                memory.monitor().faults(),
-                shown.flatMap(sagas::last),
-                MemberStatus.waitsFor(me, state, memory, System.nanoTime()),
-                memory.liveness().heartbeats().values().stream()
-                        .collect(Collectors.toMap(GroupMessage.Beat::from, GroupMessage.Beat::mirrors)),
-                MemberStatus.automaticFailover(me, state, memory),
-                MemberStatus.health(me, state, memory, now(state)));
+        return MemberStatus.known(me, state, memory, now(state), shown.flatMap(sagas::last));
     }
 
     private Standing standing(GroupState state) {

@@ -379,10 +379,7 @@ final class Part {
                     List.of(),
                     List.of(),
                     Optional.empty(),
-                    "",
-                    Map.of(),
-                    List.of(),
-                    Map.of()));
+                    ""));
         }
         node.laterAnyway(1_000, this::tick);
     }

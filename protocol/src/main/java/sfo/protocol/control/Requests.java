@@ -111,7 +111,17 @@ public final class Requests {
      * @param more witnesses to add
      * @param fewer witnesses that are to vote no more
      */
-    public record TermsChange(String group, Optional<Optional<Lease>> lease, List<String> more, List<String> fewer) {}
+    public record TermsChange(
+            String group,
+            Optional<Optional<Lease>> lease,
+            List<String> more,
+            List<String> fewer,
+            Optional<String> override) {
+        /** Without an override. */
+        public TermsChange(String group, Optional<Optional<Lease>> lease, List<String> more, List<String> fewer) {
+            this(group, lease, more, fewer, Optional.empty());
+        }
+    }
 
     /**
      * New settings for one failover interface. Whatever is empty stays as it is.

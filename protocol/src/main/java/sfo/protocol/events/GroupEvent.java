@@ -73,7 +73,7 @@ public sealed interface GroupEvent extends StoredEvent {
     /** It knows again what all others know, or an operator said so. */
     record CaughtUp(long ordinal, String why, Instant at) implements GroupEvent {}
 
-    /** The holder under this claim passes frames only while it is confirmed: no other may claim where that is not known. */
+    /** The owner of this claim passes frames only while a majority confirms it. {@link Claim#NONE} records an override of that. */
     record Leased(long ordinal, Claim claim, Instant at) implements GroupEvent {}
 
     /** The claim, or the definition, before it was made against the evidence or without a majority, for the reason that an operator wrote. */

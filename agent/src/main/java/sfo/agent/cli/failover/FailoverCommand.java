@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import sfo.agent.cli.command.Overrides;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.group.GroupDraft;
 import sfo.protocol.control.Answer;
@@ -95,9 +96,7 @@ final class FailoverCommand extends RecoveryCommands.OnGroup {
         if (all && group != null) {
             throw new Session.Usage("GROUP \"" + group + "\" and --all: expected one of them");
         }
-        if (override != null && override.isBlank()) {
-            throw new Invalid("--override", override, "a written reason, for the history");
-        }
+        Overrides.reason(override).ifPresent(any -> Overrides.showConditions(this));
         if (plan != null && !plan.matches("[0-9a-f]{12}")) {
             throw new Invalid("--plan", plan, "the twelve hex digits that \"sfo plan\" shows");
         }

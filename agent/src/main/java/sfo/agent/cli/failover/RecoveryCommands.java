@@ -8,6 +8,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import sfo.agent.cli.command.Overrides;
+import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Subcommand;
 import sfo.agent.cli.render.OperationTables;
 import sfo.agent.cli.render.Render;
@@ -15,7 +17,6 @@ import sfo.agent.rules.definition.SkipRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
-import sfo.protocol.model.Invalid;
 
 /** The subcommands that accompany a failover: check, plan, undo, resume and resolve. */
 final class RecoveryCommands {
@@ -154,9 +155,8 @@ final class RecoveryCommands {
                 names = "--override",
                 paramLabel = "TEXT",
                 description =
-                        "Continue although no majority has recorded that the standby's replicas are outdated (WRITES-HELD)."
-                                + " TEXT is recorded and shown until you run sfo resolve."
-                                + " If the standby takes over before it has learned of this, the new writes are missing there.")
+                        "Serve without a majority of the voters: release held writes, and renew the lease alone until a majority is back."
+                                + " TEXT is recorded and shown until you run sfo resolve. " + Overrides.CONDITIONS)
         @Nullable
         String override;
 
@@ -168,22 +168,20 @@ final class RecoveryCommands {
 
         @Override
         protected Answer run() {
-            if (override != null && override.isBlank()) {
-                throw new Invalid("--override", override, "a written reason, for the history");
-            }
+            Optional<String> overridden = Overrides.reason(override);
             String name = group(group);
+            if (overridden.isPresent()) {
+                Overrides.showConditions(this);
+                if (session().console.canAsk() && !session().confirmed("Serve " + name + " without a majority?", yes)) {
+                    return Session.unchanged();
+                }
+            }
             return follow(
                     "resume",
                     name,
                     news -> operations()
                             .failovers()
-                            .resume(
-                                    name,
-                                    skip.resolve(this, name),
-                                    Optional.ofNullable(override),
-                                    acceptLoss,
-                                    operator(),
-                                    news));
+                            .resume(name, skip.resolve(this, name), overridden, acceptLoss, operator(), news));
         }
     }
 

@@ -10,6 +10,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.CommandGroup;
+import sfo.agent.cli.command.Overrides;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Subcommand;
 import sfo.agent.cli.render.Render;
@@ -227,6 +228,14 @@ public final class GroupCommands extends CommandGroup {
         List<String> fewer = new ArrayList<>();
 
         @Option(
+                names = "--override",
+                paramLabel = "REASON",
+                description =
+                        "Change the lease or the witnesses without a majority of the voters. " + Overrides.CONDITIONS)
+        @Nullable
+        String override;
+
+        @Option(
                 names = "--kernel",
                 paramLabel = "nfs|iscsi",
                 description =
@@ -255,6 +264,9 @@ public final class GroupCommands extends CommandGroup {
         @Override
         protected Answer run() {
             GroupDefinition group = known(group(name));
+            if (override != null && lease == null && more.isEmpty() && fewer.isEmpty()) {
+                throw new Session.Usage("--override requires --lease, --witness or --no-witness");
+            }
             long alone = protection.changes()
                     + (servers.isGiven() ? 1 : 0)
                     + Stream.of(pattern, kernel, noKernel)
@@ -330,8 +342,10 @@ public final class GroupCommands extends CommandGroup {
                     group.name(),
                     lease == null ? Optional.empty() : Optional.of(GroupWizard.leaseOrOff(lease)),
                     GroupDraft.witnesses(more, known),
-                    List.copyOf(fewer));
+                    List.copyOf(fewer),
+                    Overrides.reason(override));
             GroupDefinition changed = DefinitionRules.withTerms(group, change);
+            change.override().ifPresent(any -> Overrides.showConditions(this));
             String question = "Change group " + group.name() + " to "
                     + changed.lease()
                             .map(l -> "a lease of " + l.seconds() + " s")

@@ -10,6 +10,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import sfo.agent.cli.command.Overrides;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Subcommand;
 import sfo.protocol.control.Answer;
@@ -75,9 +76,7 @@ public final class MembersCommands {
                 Map<String, String> backing,
                 String question) {
             String name = known(group).name();
-            if (override != null && override.isBlank()) {
-                throw new Invalid("--override", override, "a non-empty reason, which is recorded in the history");
-            }
+            Overrides.reason(override).ifPresent(any -> Overrides.showConditions(this));
             in.filter(appliance -> !operations().appliance().appliances().contains(appliance))
                     .ifPresent(appliance -> {
                         throw new Invalid(

@@ -35,6 +35,7 @@ public final class GroupViews {
      * @param replicas the mirror states in the last heartbeat of each member that is heard
      * @param notes why automatic failover would not run
      * @param health the last report of this appliance, and of each member that is heard
+     * @param abstaining the voters that are heard, but confirm nothing at present
      */
     public record Known(
             sfo.agent.rules.group.GroupState state,
@@ -46,7 +47,8 @@ public final class GroupViews {
             String waiting,
             Map<String, List<MirrorState>> replicas,
             List<Reason> notes,
-            Map<String, Health> health) {
+            Map<String, Health> health,
+            List<String> abstaining) {
         public Known(
                 sfo.agent.rules.group.GroupState state,
                 GroupRules.Standing standing,
@@ -55,7 +57,7 @@ public final class GroupViews {
                 List<String> broken,
                 Optional<SagaState> saga,
                 String waiting) {
-            this(state, standing, mirrors, heard, broken, saga, waiting, Map.of(), List.of(), Map.of());
+            this(state, standing, mirrors, heard, broken, saga, waiting, Map.of(), List.of(), Map.of(), List.of());
         }
     }
 
@@ -79,6 +81,7 @@ public final class GroupViews {
         } else {
             reasons.addAll(ReplicaRules.unusable(definition.volumes(), Map.of(self, k.mirrors())));
         }
+        VoterRules.againstFailover(k, self).ifPresent(reasons::add);
         k.state()
                 .overridden()
                 .ifPresent(why -> reasons.add(ReasonCode.OVERRIDDEN.warns(
@@ -105,7 +108,11 @@ public final class GroupViews {
                                 + k.state().openOperation().orElseThrow()
                                 + "; reboot this appliance to clear anything the operation left behind, then run: sfo resolve "
                                 + definition.name()
-                        : k.waiting(),
+                        : stuck(k).map(end -> "for an operator: an operation could not be rolled back ("
+                                        + String.join("; ", end.openItems())
+                                        + "); remove what it left behind, or reboot this appliance, then run: sfo resolve "
+                                        + definition.name())
+                                .orElse(k.waiting()),
                 ResyncRules.withPrimaryProgress(k.mirrors(), k.replicas()),
                 List.of(),
                 Stream.of(
@@ -146,14 +153,23 @@ public final class GroupViews {
                 && k.saga().filter(s -> s.opened().isEmpty()).isPresent();
     }
 
+    /** The end of an open operation that could be neither completed nor rolled back. */
+    private static Optional<SagaEvent.Ended> stuck(Known k) {
+        return k.state()
+                .openOperation()
+                .flatMap(any -> k.saga())
+                .flatMap(SagaState::ended)
+                .filter(end -> end.outcome() == SagaEvent.Outcome.NEEDS_ATTENTION);
+    }
+
     private static GroupState state(Known k, GroupDefinition definition, String self, List<Reason> reasons) {
         boolean open = k.state().openOperation().isPresent();
         Optional<SagaState> saga = k.saga().filter(s -> open && s.opened().isPresent());
-        boolean stuck = lost(k)
-                || saga.flatMap(SagaState::ended)
-                        .filter(e -> e.outcome() == SagaEvent.Outcome.NEEDS_ATTENTION)
-                        .isPresent();
-        if (k.state().conflict().isPresent() || stuck || (open && !k.waiting().isEmpty())) {
+
+        if (k.state().conflict().isPresent()
+                || lost(k)
+                || stuck(k).isPresent()
+                || (open && !k.waiting().isEmpty())) {
             return GroupState.NEEDS_ATTENTION;
         }
         if (!definition.members().contains(self)) {

@@ -61,6 +61,7 @@ public final class SurveyRules {
                         surveys.stream().noneMatch(survey -> survey.appliance().equals(member)))
                 .forEach(member -> reasons.add(HostRules.incomplete(member, "its agent did not respond in time")));
         if (active) {
+            VoterRules.againstFailover(known, self).ifPresent(reasons::add);
             reasons.addAll(SpareRules.unusable(group, known.replicas()));
             reasons.addAll(SkipRules.reasons(group.name(), known.state().skipped()));
             group.volumes()

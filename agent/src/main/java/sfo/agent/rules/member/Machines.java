@@ -76,7 +76,7 @@ final class Machines {
                 context, memory.resume(), replicas, vote, lease, health, claims, election, sagas, monitor);
         definitions = new DefinitionReceiver(context, lease, claims, election, sagas);
         standby = new StandbyChange(context, liveness, replicas);
-        change = new ChangeMachine(context, definedAt, liveness, vote, claims, sagas, monitor, resume, standby);
+        change = new ChangeMachine(context, definedAt, liveness, vote, lease, claims, sagas, monitor, resume, standby);
         cession = new Cession(context, liveness, replicas, health, claims, election, sagas);
         preparation = new HandoverPreparation(context, liveness, replicas, health, sagas, standby, cession);
         giver = new HandoverGiver(context, memory.giver(), liveness, replicas, lease, claims, election);

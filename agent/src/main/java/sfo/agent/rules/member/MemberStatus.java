@@ -3,14 +3,20 @@ package sfo.agent.rules.member;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.group.GroupState;
+import sfo.agent.rules.group.GroupViews;
+import sfo.agent.rules.group.VoterRules;
 import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.member.core.Moment;
 import sfo.agent.rules.member.failover.AutomaticFailover;
+import sfo.agent.rules.readiness.VoteRules;
+import sfo.agent.rules.saga.SagaState;
 import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Health;
@@ -21,6 +27,27 @@ import sfo.protocol.peer.GroupMessage.Beat;
 /** Describes a member's state for {@code sfo status}. */
 public final class MemberStatus {
     private MemberStatus() {}
+
+    /** @param saga the saga that is in progress, or else the one that serves */
+    public static GroupViews.Known known(
+            Member me, GroupState journal, Memory memory, Moment now, Optional<SagaState> saga) {
+        Map<String, Beat> heartbeats = memory.liveness().heartbeats();
+        return new GroupViews.Known(
+                journal,
+                GroupRules.standing(journal, me.self(), me.boot()),
+                memory.replicas().states(),
+                List.copyOf(heartbeats.keySet()),
+                memory.monitor().faults(),
+                saga,
+                waitsFor(me, journal, memory, now.nanos()),
+                heartbeats.values().stream().collect(Collectors.toMap(Beat::from, Beat::mirrors)),
+                automaticFailover(me, journal, memory),
+                health(me, journal, memory, now),
+                heartbeats.values().stream()
+                        .filter(Beat::abstains)
+                        .map(Beat::from)
+                        .toList());
+    }
 
     /** What the member waits for; empty if nothing. */
     public static String waitsFor(Member me, GroupState journal, Memory memory, long nanos) {
@@ -40,9 +67,11 @@ public final class MemberStatus {
             return waitsToResume(me, journal, memory);
         }
         if (standing == Standing.HOLDS
+                && journal.openOperation().isEmpty()
                 && journal.definition().filter(GroupDefinition::gated).isPresent()
                 && memory.lease().isExpired(nanos)) {
-            return "paused: the lease has expired, and the failover interfaces pass no traffic until a majority of voters renews it; to check the voters, run: sfo members";
+            return "paused: the lease has expired, and the failover interfaces pass no traffic until a majority of voters renews it; "
+                    + VoteRules.withoutMajority(me.group());
         }
         return memory.giver()
                 .undecided()
@@ -54,21 +83,27 @@ public final class MemberStatus {
     }
 
     private static String waitsToResume(Member me, GroupState journal, Memory memory) {
+        Set<String> voting = VoterRules.voting(
+                journal, me.self(), memory.liveness().heartbeats().values());
+        String resume = "sfo resume " + me.group()
+                + (journal.mayWriteAlone()
+                                || GroupRules.isMajority(journal.definition().orElseThrow(), voting)
+                        ? ""
+                        : " --override \"REASON\"");
         Optional<Beat> diverged = memory.liveness().heartbeats().values().stream()
                 .filter(beat -> !GroupRules.hasNothingAlone(journal.definition().orElseThrow(), beat))
                 .findFirst();
         if (diverged.isPresent()) {
             return "for an operator: split brain, " + diverged.get().from() + " has writes that " + me.self()
-                    + " never received; to serve without those writes (they are saved as a split-brain copy), run: sfo resume "
-                    + me.group();
+                    + " never received; to serve without those writes (they are saved as a split-brain copy), run: "
+                    + resume;
         }
         if (!memory.resume().lastFailure().isEmpty()) {
             return "to retry a failed resume: " + memory.resume().lastFailure()
-                    + "; the agent retries at increasing intervals; to retry now, run: sfo resume " + me.group();
+                    + "; the agent retries at increasing intervals; to retry now, run: " + resume;
         }
         return "for another member to confirm that " + me.self()
-                + " is still the active appliance; if all other members are down, run: sfo resume " + me.group()
-                + (journal.mayWriteAlone() ? "" : " --override \"REASON\"");
+                + " is still the active appliance; if all other members are down, run: " + resume;
     }
 
     /** The health of this appliance and of those that respond, by appliance. */

@@ -76,8 +76,13 @@ public final class VoteRules {
     public static Reason held(String group) {
         return ReasonCode.WRITES_HELD.blocks(
                 "writes are held until a majority of the voters has recorded that the standby's replicas are outdated",
-                "bring another voter back; or, if no other appliance can take the group over, run: sfo resume " + group
-                        + " --override \"REASON\"");
+                withoutMajority(group));
+    }
+
+    /** The remedy for an active appliance that has lost its majority. */
+    public static String withoutMajority(String group) {
+        return "bring another voter back; or, if you have verified that the other appliances are powered off, run: sfo resume "
+                + group + " --override \"REASON\"";
     }
 
     /** The rule that protects the group, for {@code sfo check}. */

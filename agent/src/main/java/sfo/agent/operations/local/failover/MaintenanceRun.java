@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.group.GroupViews;
+import sfo.agent.rules.group.VoterRules;
 import sfo.agent.rules.readiness.MaintenanceRules;
 import sfo.agent.runtime.AgentContext;
 import sfo.protocol.control.Answer;
@@ -73,7 +74,11 @@ final class MaintenanceRun {
                             "appliance \"" + appliance + "\": expected a member of one of the groups of "
                                     + access.self() + "; to list them, run: sfo status"));
                 }
-                return on ? enter(groups, dryRun) : leave(groups, dryRun);
+                List<Reason> outages = all.stream()
+                        .filter(known -> groups.contains(known.state()))
+                        .flatMap(known -> VoterRules.outagesWithout(known, access.self(), appliance).stream())
+                        .toList();
+                return on ? enter(groups, outages, dryRun) : leave(groups, dryRun);
             });
         });
     }
@@ -100,11 +105,8 @@ final class MaintenanceRun {
 
     // --- on
 
-    private CompletionStage<Answer> enter(List<GroupState> groups, boolean dryRun) {
+    private CompletionStage<Answer> enter(List<GroupState> groups, List<Reason> outages, boolean dryRun) {
         return each(groups, this::rehearse).thenCompose(plans -> {
-            List<Reason> outages = plans.stream()
-                    .flatMap(plan -> MaintenanceRules.outages(plan.group(), appliance).stream())
-                    .toList();
             if (plans.stream().anyMatch(Result::failed)) {
                 return completedFuture(report(
                         ExitCode.REFUSED,

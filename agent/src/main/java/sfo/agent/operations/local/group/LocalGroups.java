@@ -87,7 +87,8 @@ public final class LocalGroups implements GroupOperations {
     public CompletionStage<Answer> changeTerms(Requests.TermsChange change, Operator by, Consumer<Progress> progress) {
         String done = "the quorum settings of group " + change.group() + " were changed; see: sfo group show "
                 + change.group();
-        OperatorRequest.Change wish = new OperatorRequest.Change(d -> DefinitionRules.withTerms(d, change), done, by);
+        OperatorRequest.Change wish =
+                new OperatorRequest.Change(d -> DefinitionRules.withTerms(d, change), done, by, change.override());
         return access.snapshot(change.group())
                 .thenCompose(s -> {
                     GroupDefinition before = s.state().definition().orElseThrow();

@@ -8,6 +8,7 @@ import sfo.agent.rules.member.core.Dispatch;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.member.election.Claims;
+import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.member.replication.ReplicaVote;
 import sfo.agent.rules.member.serving.ResumeMachine;
@@ -44,6 +45,7 @@ public final class ChangeMachine {
             long definedAt,
             LivenessMachine liveness,
             ReplicaVote vote,
+            LeaseMachine lease,
             Claims claims,
             Sagas sagas,
             ServiceMonitor monitor,
@@ -54,7 +56,7 @@ public final class ChangeMachine {
         this.lifecycle = new GroupLifecycle(context, claims, sagas);
         this.resources = new ResourceChange(context, sagas, monitor);
         this.addresses = new AddressChange(context, resources);
-        this.quorum = new QuorumChange(context, definedAt, liveness, vote, resources);
+        this.quorum = new QuorumChange(context, definedAt, liveness, vote, lease, resources);
         this.offline = new OfflineChange(context, liveness, resume);
         this.standby = standby;
     }

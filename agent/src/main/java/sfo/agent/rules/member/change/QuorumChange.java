@@ -1,6 +1,7 @@
 package sfo.agent.rules.member.change;
 
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -10,6 +11,7 @@ import sfo.agent.rules.member.core.Answers;
 import sfo.agent.rules.member.core.CurrentOperation;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.member.replication.ReplicaVote;
 import sfo.protocol.control.Answer;
@@ -38,6 +40,7 @@ final class QuorumChange {
     private final long definedAt;
     private final LivenessMachine liveness;
     private final ReplicaVote vote;
+    private final LeaseMachine lease;
     private final ResourceChange resources;
 
     QuorumChange(
@@ -45,7 +48,9 @@ final class QuorumChange {
             long definedAt,
             LivenessMachine liveness,
             ReplicaVote vote,
+            LeaseMachine lease,
             ResourceChange resources) {
+        this.lease = lease;
         this.vote = vote;
         this.context = context;
         this.operation = context.operation();
@@ -59,22 +64,36 @@ final class QuorumChange {
      * @param override the operator's statement that the silent voters are permanently lost
      */
     void begin(GroupDefinition both, Optional<String> override) {
-        Set<String> responding = liveness.selfAnd(beat -> true);
+        Set<String> responding = new HashSet<>(liveness.selfAnd(beat -> true));
+        // A new voter sends no heartbeats yet. It has answered the command's survey.
+        both.voters().stream()
+                .filter(voter -> !context.definition().hasVoter(voter))
+                .forEach(responding::add);
         if (both.former().isEmpty()) {
             resources.begin(both);
-        } else if (GroupRules.isMajority(both.on(both.former().get()), responding)) {
+        } else if (GroupRules.isMajority(both, responding)) {
             context.define(both);
             awaitVoters();
-        } else if (override.isPresent()) {
+        } else if (override.isPresent() && !GroupRules.isMajority(old(both), responding)) {
+            // The same voters are missing for the held writes and for the lease.
+            vote.override(override.get());
+            lease.override(override.get());
             resources.begin(both.settled());
         } else {
             operation.refuse(
                     "cannot change the quorum settings of " + context.group()
-                            + ": a majority of voters must confirm the change. No changes were made. To check the voters, run: sfo members",
+                            + ": a majority of the old and of the new voters must confirm the change. No changes were made. To check the voters, run: sfo members",
                     ReasonCode.NO_MAJORITY.blocks(
                             "current voters that are not responding: " + votersOutside(responding),
-                            "start their agents; or, to replace or remove an appliance that is permanently lost, add --override \"REASON\""));
+                            "start their agents"
+                                    + (GroupRules.isMajority(old(both), responding)
+                                            ? ""
+                                            : "; or, if you have verified that they are powered off, add --override \"REASON\"")));
         }
+    }
+
+    private static GroupDefinition old(GroupDefinition both) {
+        return both.on(both.former().orElseThrow());
     }
 
     /** Whether the request asks for the settings of an unfinished change. */

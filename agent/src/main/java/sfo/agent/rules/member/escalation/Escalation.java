@@ -16,6 +16,7 @@ import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.lease.LeaseState;
 import sfo.agent.rules.member.replication.ReplicaVote;
 import sfo.agent.rules.member.serving.ServiceMonitor;
+import sfo.agent.rules.readiness.VoteRules;
 import sfo.agent.rules.saga.SagaRequest;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Requests.Operator;
@@ -161,6 +162,9 @@ public final class Escalation {
         if (fault.kind() == Fault.Kind.OTHER) {
             return details;
         }
+        if (fault.kind() == Fault.Kind.DAEMON && vote.lacksMajority()) {
+            return resume("the repair waits for the voters");
+        }
         if (health.isRepairing() || rung == Rung.REPAIR || (rung == Rung.WAIT && !Ladder.staysBehind(fault))) {
             return new Advice("the agent is repairing this", "");
         }
@@ -180,6 +184,9 @@ public final class Escalation {
     }
 
     private Advice resume(String purpose) {
+        if (vote.lacksMajority() && !health.mustNotResume()) {
+            return new Advice(purpose + ": " + VoteRules.withoutMajority(context.group()), "");
+        }
         return context.now().storable() && !health.mustNotResume()
                 ? new Advice(purpose, "sfo resume " + context.group())
                 : new Advice("repair this appliance's disks", "");

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import sfo.agent.rules.group.VoterRules;
 import sfo.agent.rules.member.change.StandbyChange;
 import sfo.agent.rules.member.core.Answers;
 import sfo.agent.rules.member.core.CurrentOperation;
@@ -26,6 +27,7 @@ import sfo.agent.rules.saga.Planner;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests.Operator;
+import sfo.protocol.model.Fault;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
@@ -275,6 +277,11 @@ public final class HandoverPreparation {
                 move().isPresent()
                         ? MoveRules.mayReceive(to, beat, context.group())
                         : UndoRules.mayReturn(to, beat, context.group()));
+        // A group with an outage has no service to lose.
+        if (beat.isPresent() && health.faults().stream().noneMatch(Fault::isOutage)) {
+            VoterRules.againstHandover(context.journal(), context.self(), liveness.heartbeats())
+                    .ifPresent(reasons::add);
+        }
         return UndoRules.refusing(reasons, Optional.empty(), acceptsLoss());
     }
 

@@ -14,6 +14,7 @@ import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.readiness.VoteRules;
 import sfo.protocol.events.GroupEvent;
+import sfo.protocol.model.Claim;
 import sfo.protocol.model.Lease;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
@@ -68,12 +69,7 @@ public final class LeaseMachine {
         if (context.journal().conflict().isPresent() || isStillReleasing()) {
             return;
         }
-        OptionalLong confirmedAt = LeaseRules.confirmed(
-                context.definition(),
-                context.self(),
-                context.claim(),
-                context.me().incarnation(),
-                liveness.heartbeats());
+        OptionalLong confirmedAt = confirmedAt();
         if (confirmedAt.isPresent()) {
             bind();
             permitUntil(context.now().nanos());
@@ -109,6 +105,36 @@ public final class LeaseMachine {
                 && !LeaseRules.isBound(context.journal())) {
             context.store((n, at) -> new GroupEvent.Leased(n, context.claim(), at));
         }
+    }
+
+    /**
+     * The operator vouches that no other appliance takes the group over. This appliance then renews the lease alone, until a
+     * majority confirms it again. Nothing changes while the last heartbeats of such a majority are still remembered.
+     */
+    public void override(String reason) {
+        if (isBound() && confirmedAt().isEmpty()) {
+            context.store((n, at) -> new GroupEvent.Leased(n, Claim.NONE, at));
+            context.store((n, at) -> new GroupEvent.Overridden(n, reason, at));
+        }
+    }
+
+    /** Whether the lease needs a majority, and none has confirmed a heartbeat that was sent since then. */
+    public boolean lacksMajoritySince(long nanos) {
+        return isBound() && confirmedAt().stream().noneMatch(at -> at - nanos >= 0);
+    }
+
+    /** Whether the failover interfaces of the active appliance pass no traffic. */
+    public boolean isBlocking() {
+        return context.definition().gated() && memory.isExpired(context.now().nanos());
+    }
+
+    private OptionalLong confirmedAt() {
+        return LeaseRules.confirmed(
+                context.definition(),
+                context.self(),
+                context.claim(),
+                context.me().incarnation(),
+                liveness.heartbeats());
     }
 
     /** The receiver of a permit is bound from the start, because the giver may take an expired permit back. */

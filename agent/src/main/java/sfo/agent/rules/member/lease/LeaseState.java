@@ -4,7 +4,7 @@ package sfo.agent.rules.member.lease;
 public enum LeaseState {
     /** The group has no lease, or this appliance neither serves nor starts it. */
     NONE,
-    /** Its own new claim has never been confirmed. It renews the lease alone, so that a lone survivor can serve. */
+    /** No majority has confirmed it since its own new claim, or since an override. It renews the lease alone. */
     UNBOUND,
     /** It has received the group in a handover, and renews the lease alone while the permit is valid. */
     PERMITTED,

@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.group.VoterRules;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.OperatorRequest;
@@ -61,6 +62,14 @@ public final class ReplicaVote {
 
     public boolean mayWriteAlone() {
         return context.journal().mayWriteAlone();
+    }
+
+    /** Whether anything that ends the mirror, such as a restart, would wait in vain for the voters. */
+    public boolean lacksMajority() {
+        return !mayWriteAlone()
+                && !GroupRules.isMajority(
+                        context.definition(),
+                        VoterRules.voting(context.journal(), context.self(), liveness.heartbeats()));
     }
 
     public boolean isHolding() {

@@ -40,6 +40,7 @@ import sfo.protocol.model.Timings;
  */
 public final class ResumeMachine {
     private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration UNPAUSE_TIMEOUT = Duration.ofSeconds(60);
     private static final int MOST_DOUBLINGS = 6;
 
     private static final BiConsumer<ResumeMachine, ResumeState> POLL = new Dispatch<ResumeState, ResumeMachine>(
@@ -48,6 +49,7 @@ public final class ResumeMachine {
             .on(ResumeState.AwaitingVote.class, (machine, state) -> machine.pollVote())
             .on(ResumeState.AwaitingHold.class, (machine, state) -> machine.pollHold())
             .on(ResumeState.AwaitingConfirmation.class, ResumeMachine::pollConfirmation)
+            .on(ResumeState.Unpausing.class, (machine, state) -> machine.pollPause())
             .ignore(ResumeState.Stopping.class)
             .complete();
 
@@ -98,9 +100,31 @@ public final class ResumeMachine {
     // Idle
 
     public void begin(OperatorRequest.Resume request) {
-        if (context.isActive() && vote.isHolding()) {
-            releaseWrites(request);
-        } else if (context.ownsClaim() && health.mustNotResume()) {
+        if (isPaused(request)) {
+            askPeers();
+        } else {
+            restart(request);
+        }
+    }
+
+    /** An override also applies to a lease that is about to expire. */
+    private boolean isPaused(OperatorRequest.Resume request) {
+        return context.isActive()
+                && (vote.isHolding()
+                        || lease.isBlocking()
+                        || (request.override().isPresent()
+                                && lease.lacksMajoritySince(context.now().nanos() - Timings.SILENT.toNanos())));
+    }
+
+    private boolean needsRestart(OperatorRequest.Resume request) {
+        return request.restart()
+                || !monitor.faults().isEmpty()
+                || !health.faults().isEmpty()
+                || !request.skip().equals(context.journal().skipped());
+    }
+
+    private void restart(OperatorRequest.Resume request) {
+        if (context.ownsClaim() && health.mustNotResume()) {
             String to = health.healthier().orElseThrow();
             operation.refuse(
                     "cannot resume " + context.group()
@@ -109,11 +133,7 @@ public final class ResumeMachine {
                     ReasonCode.MIRROR_FAILED.blocks(
                             Ladder.cause(health.faults()).orElseThrow().text(),
                             "run: sfo move " + context.group() + " --to " + to));
-        } else if (context.isActive()
-                && (request.restart()
-                        || !monitor.faults().isEmpty()
-                        || !health.faults().isEmpty()
-                        || !request.skip().equals(context.journal().skipped()))) {
+        } else if (context.isActive() && needsRestart(request)) {
             if (!awaitsVote(request)) {
                 operation.enter(
                         new ResumeState.Stopping(suspectVolumes()),
@@ -134,12 +154,6 @@ public final class ResumeMachine {
                 .filter(fault -> fault.kind() == Fault.Kind.ERRORS || fault.kind() == Fault.Kind.DAMAGE)
                 .map(Fault::name)
                 .toList();
-    }
-
-    private void releaseWrites(OperatorRequest.Resume request) {
-        if (!awaitsVote(request)) {
-            operation.finish(Answer.done(context.self() + " no longer holds the writes of group " + context.group()));
-        }
     }
 
     public void restore(OperatorRequest.Restore request) {
@@ -215,7 +229,7 @@ public final class ResumeMachine {
                         context.definition(),
                         context.otherMembers(),
                         answers.claims().keySet(),
-                        request.by().reason())
+                        request.override().orElse(request.by().reason()))
                 .ifPresent(reasons::add);
         if (!reasons.isEmpty()) {
             operation.finish(Answer.refused(
@@ -223,6 +237,9 @@ public final class ResumeMachine {
                     reasons));
         } else if (context.journal().openOperation().isPresent() || !context.ownsClaim()) {
             operation.finish(Answers.wrongAppliance(context, "resume"));
+        } else if (context.isActive()) {
+            operation.enterAndWait(new ResumeState.Unpausing());
+            pollPause();
         } else if (isHeld()) {
             operation.enter(new ResumeState.AwaitingHold());
         } else if (!awaitsVote(request)) {
@@ -238,6 +255,67 @@ public final class ResumeMachine {
             sagas.skip(request.skip());
             operation.run(resume(request.by()));
         }
+    }
+
+    // Unpausing
+
+    /** Answers only when the interfaces pass traffic and no write is held. Nothing is restarted for that. */
+    private void pollPause() {
+        OperatorRequest.Resume request =
+                operation.request(OperatorRequest.Resume.class).orElseThrow();
+        if (!context.isActive()) {
+            operation.finish(Answers.activeChanged(context));
+            return;
+        }
+        Optional<String> override =
+                request.override().filter(any -> context.journal().conflict().isEmpty());
+        override.ifPresent(why -> {
+            if (vote.isHolding() || vote.lacksMajority()) {
+                vote.override(why);
+            }
+            lease.override(why);
+        });
+        boolean paused = vote.isHolding()
+                || lease.isBlocking()
+                || lease.lacksMajoritySince(operation.get().startedAt());
+        // The probes may still report faults that the pause itself has caused.
+        if (!paused
+                && needsRestart(request)
+                && (override.isEmpty()
+                        || isBroken()
+                        || request.acceptLoss()
+                        || !request.skip().isEmpty())) {
+            restart(request);
+        } else if (!paused) {
+            operation.finish(Answer.done("the clients of group " + context.group() + " no longer wait for the voters"));
+        } else if (override.isEmpty() && operation.hasWaited(CurrentOperation.PEER_TIMEOUT)) {
+            operation.refuse(
+                    "cannot resume " + context.group() + " without a majority of the voters. No changes were made.",
+                    pauseReason());
+        } else if (operation.hasWaited(UNPAUSE_TIMEOUT)) {
+            operation.finish(Answer.of(
+                    ExitCode.NEEDS_ATTENTION,
+                    "the clients of group " + context.group()
+                            + " still wait despite the override; for details, run: sfo status " + context.group()));
+        }
+    }
+
+    private boolean isBroken() {
+        return !health.isRepairing()
+                && health.faults().stream()
+                        .anyMatch(fault ->
+                                fault.kind() == Fault.Kind.DAMAGE || (fault.isOfStorage() && fault.isOutage()));
+    }
+
+    private Reason pauseReason() {
+        if (context.journal().conflict().isPresent()) {
+            return ReasonCode.HELD_ELSEWHERE.blocks(
+                    "another appliance has a conflicting claim",
+                    "on the appliance that should be active, run: sfo resolve " + context.group());
+        }
+        return vote.isHolding()
+                ? VoteRules.held(context.group())
+                : ReasonCode.NO_MAJORITY.blocks("the lease has expired", VoteRules.withoutMajority(context.group()));
     }
 
     // AwaitingVote

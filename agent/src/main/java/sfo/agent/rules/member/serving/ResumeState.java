@@ -11,6 +11,9 @@ public sealed interface ResumeState extends Stage {
     /** A majority must record that the replicas are outdated, because a resume opens the volumes without them. */
     record AwaitingVote() implements ResumeState {}
 
+    /** The resources are running, but clients wait for the lease or for held writes. */
+    record Unpausing() implements ResumeState {}
+
     /** Under the timing rule, the write hold has not yet passed since this appliance stopped serving. */
     record AwaitingHold() implements ResumeState {}
 

@@ -36,6 +36,7 @@ import sfo.protocol.model.Lease;
 import sfo.protocol.model.Reason;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
+import sfo.protocol.peer.Hello;
 
 /** Lease rules on the active appliance and on the survivor, one decision at a time. */
 @Timeout(20)
@@ -452,7 +453,9 @@ class LeaseMachineTest {
     void reportsPauseOnlyWhenOwnLeaseHasExpired() {
         OneMember a = holder().at(1_500).hears(heardAt(1_000));
         assertThat(a.at(5_999).waitsFor()).isEmpty();
-        assertThat(a.at(6_000).waitsFor()).startsWith("paused").contains("lease has expired", "sfo members");
+        assertThat(a.at(6_000).waitsFor())
+                .startsWith("paused")
+                .contains("lease has expired", "sfo resume files --override");
         assertThat(OneMember.of("b", LEASED, A1).at(60_000).waitsFor()).isEmpty();
         assertThat(OneMember.serving("a", Sample.group(), A1).at(60_000).waitsFor())
                 .isEmpty();
@@ -477,5 +480,42 @@ class LeaseMachineTest {
         assertThat(b.state.claim()).isEqualTo(A1);
         b.at(7_250).hears(new GroupMessage.Propose("c", "files", Sample.claim(2, "c")));
         assertThat(b.state.claim()).isEqualTo(Sample.claim(2, "c"));
+    }
+
+    private static OneMember pausedAndAsked(Optional<String> override, Map<String, Hello.GroupClaim> answers) {
+        return holder().at(1_500)
+                .hears(heardAt(1_000))
+                .at(10_000)
+                .tick()
+                .wants(new OperatorRequest.Resume(OneMember.ROOT, List.of(), override))
+                .on(new Input.PeerClaims("w", answers));
+    }
+
+    @Test
+    void anOverrideRenewsTheLeaseAloneUntilAMajorityConfirmsIt() {
+        OneMember a = pausedAndAsked(Optional.of("b is off"), Map.of());
+        assertThat(a.effects(MemberEffect.PassUntil.class)).hasSize(1);
+        assertThat(a.orders()).as("nothing is restarted").isEmpty();
+        assertThat(a.at(11_000).tick().answer().exit()).isEqualTo(ExitCode.DONE);
+        assertThat(a.at(20_000).restarted().tick().effects(MemberEffect.PassUntil.class))
+                .hasSize(1);
+
+        a.at(21_500).hears(heardAt(21_000));
+        assertThat(a.at(30_000).tick().effects(MemberEffect.PassUntil.class)).isEmpty();
+    }
+
+    @Test
+    void anExpiredLeaseIsNotRenewedAloneWithoutAnOverride() {
+        OneMember a = pausedAndAsked(Optional.empty(), Map.of()).at(15_000).tick();
+        assertThat(a.answer().reasons()).extracting(Reason::code).containsExactly("NO-MAJORITY");
+        assertThat(a.state.leased()).isEqualTo(A1);
+    }
+
+    @Test
+    void anOverrideIsRefusedIfAPeerHasTakenOver() {
+        OneMember a = pausedAndAsked(
+                Optional.of("b is off"), Map.of("b", new Hello.GroupClaim("files", 1, Sample.claim(2, "b"), true)));
+        assertThat(a.answer().reasons()).extracting(Reason::code).containsExactly("HELD-ELSEWHERE");
+        assertThat(a.state.leased()).isEqualTo(A1);
     }
 }

@@ -6,6 +6,7 @@ import static sfo.agent.rules.member.Voting.B2;
 import static sfo.agent.rules.member.Voting.NOON;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import sfo.agent.rules.member.OneMember;
@@ -170,15 +171,18 @@ class ReplicaVoteTest {
     void onlyAnOverrideReleasesWritesWithoutAMajority() {
         replicate("first");
         loseLink();
-        a.wants(new OperatorRequest.Resume(OneMember.ROOT));
+        a.wants(new OperatorRequest.Resume(OneMember.ROOT)).on(new Input.PeerClaims("w", Map.of()));
         a.at(30_000).on(new Input.Tick());
         assertThat(a.answer().exit()).isEqualTo(ExitCode.REFUSED);
         assertThat(a.answer().reasons()).extracting(Reason::code).containsExactly("WRITES-HELD");
         assertThat(releases()).isEmpty();
 
-        a.wants(new OperatorRequest.Resume(OneMember.ROOT, List.of(), Optional.of("both are off")));
-        assertThat(a.answer().exit()).isEqualTo(ExitCode.DONE);
+        a.wants(new OperatorRequest.Resume(OneMember.ROOT, List.of(), Optional.of("both are off")))
+                .on(new Input.PeerClaims("w", Map.of()));
         assertThat(releases()).hasSize(1);
+        assertThat(a.answered()).as("the writes are still held").isEmpty();
+        a.on(mirror(Role.PRIMARY, Sync.SOLO, Hold.STALE, ""));
+        assertThat(a.answer().exit()).isEqualTo(ExitCode.DONE);
         assertThat(a.state.overridden()).contains("both are off");
     }
 
