@@ -195,4 +195,61 @@ class ReplicaVoteIT {
             }
         }
     }
+
+    @Test
+    void theLastApplianceServesAfterAnOverrideAndTheVotersReturnWithoutLoss() throws Exception {
+        try (ServedGroup site = new ServedGroup("a", "b", "w")) {
+            serveAutomatically(site, "--lease 4");
+            long generation = site.generation("a");
+            try (Workload client = site.lab.writer(Duration.ofMillis(20))) {
+                client.start();
+                site.lab.cutPower("w");
+                for (String member : List.of("a", "b")) {
+                    awaitReason(site, member, "NO-MAJORITY");
+                    assertThat(site.type(member, "check demo").exit()).isEqualTo(3);
+                }
+                Exec.Output plan = site.type("a", "maintenance on b --dry-run --json");
+                assertThat(plan.out() + plan.err()).contains("MAINTENANCE-OUTAGE");
+
+                site.lab.cutPower("b");
+                awaitReason(site, "a", "WRITES-HELD");
+                site.must("a", "resume demo --override both-are-off -y");
+                site.awaitWrite(client);
+                Invariants.holdsFor(
+                        WATCHED,
+                        "a renews its lease alone",
+                        () -> Sfo.group(site.sfo.status("a"))
+                                .path("waiting")
+                                .asText()
+                                .isEmpty());
+
+                site.lab.powerOn("w");
+                site.lab.powerOn("b");
+                site.awaitAllUp();
+                site.awaitVote("a", "b");
+                assertThat(site.generation("b")).isEqualTo(generation);
+                site.lab.isolate("a");
+                site.awaitServedBy("b");
+                site.needNothingLost(client);
+            }
+        }
+    }
+
+    @Test
+    void theLastApplianceCanGiveUpTheLease() throws Exception {
+        try (ServedGroup site = new ServedGroup("a", "b", "w")) {
+            site.serve("--lease 4");
+            site.awaitVote("a", "b");
+            try (Workload client = site.lab.writer(Duration.ofMillis(20))) {
+                client.start();
+                site.lab.cutPower("w");
+                site.lab.cutPower("b");
+                awaitReason(site, "a", "MEMBER-SILENT");
+                assertThat(site.type("a", "group set demo --lease off -y").exit())
+                        .isEqualTo(3);
+                site.must("a", "group set demo --lease off --override both-are-off -y");
+                site.needNothingLost(client);
+            }
+        }
+    }
 }

@@ -39,7 +39,7 @@ class SparesIT {
                 site.lab.cutPower("a");
                 Exec.Output onSpare = site.type("c", "failover demo --accept-loss");
                 assertThat(onSpare.exit()).as("%s", onSpare).isEqualTo(3);
-                assertThat(onSpare.err()).contains("SPARE", "on b, run: sfo failover demo");
+                assertThat(onSpare.err()).contains("SPARE", "on b, run: sfo check demo");
                 site.must("b", "failover demo");
                 site.awaitWrite(client);
                 site.sfo.awaitMirrors("b", "c", ServedGroup.LIMIT);

@@ -74,7 +74,7 @@ public enum ReasonCode {
     ALREADY_HOLDS(Area.OWNERSHIP, "This appliance already serves the group", "No failover is needed", Weight.BLOCKS),
     DESTINATION_BUSY(
             Area.OWNERSHIP,
-            "The destination of a move is running an operation or still joining the cluster",
+            "The destination of a move or failover is running an operation or still joining the cluster",
             "Run `sfo status` on the destination, and retry when it is a standby",
             Weight.BLOCKS),
     DESTINATION_SILENT(
@@ -111,14 +111,14 @@ public enum ReasonCode {
             Weight.WARNS),
     MAINTENANCE_OUTAGE(
             Area.OWNERSHIP,
-            "The group's lease or link-loss policy stops clients while the appliance in maintenance is down",
+            "The group's lease, its link-loss policy or a missing voter stops clients while the appliance in maintenance is down",
             "See [Planned maintenance](maintenance.md)",
             Weight.WARNS),
     MEMBER_SILENT(
             Area.OWNERSHIP, "A member sends no heartbeats", "Start its agent or repair the network", Weight.BLOCKS),
     NO_MAJORITY(
             Area.OWNERSHIP,
-            "Too few voters acknowledged a claim or a change",
+            "Too few voters are available for a failover, a move, a change or the lease",
             "Start the other agents. Use `--override` only if none of them serves the group",
             Weight.BLOCKS),
     OVERRIDDEN(
@@ -469,7 +469,7 @@ public enum ReasonCode {
     NO_BACKUP(
             Area.BACKUPS,
             "There is no usable backup of the active appliance here",
-            "Run `sfo backup verify` here and `sfo backup now` on that appliance",
+            "Run `sfo backup verify` here and `sfo backup now` on that appliance. If it is lost, a failover with both `--override` and `--accept-loss` uses the definition in the local journal",
             Weight.BLOCKS),
     BACKUP_BAD(
             Area.BACKUPS,

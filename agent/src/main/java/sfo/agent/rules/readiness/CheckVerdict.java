@@ -35,7 +35,10 @@ public final class CheckVerdict {
                 ready && asConfigured ? ExitCode.DONE : ExitCode.REFUSED,
                 (active ? "as far as the active appliance " + self + " can tell, " : "") + "a failover of group "
                         + group + " would "
-                        + (ready && lossless ? "proceed" : ready ? "require --accept-loss" : "be refused"),
+                        + (ready && lossless ? "proceed" : ready ? "require --accept-loss" : "be refused")
+                        + (ready && lossless && liveness.isPresent()
+                                ? "; to start it, run: sfo failover " + group
+                                : ""),
                 reasons,
                 Optional.of(new Views.CheckView(group, ready, lossless, reasons, liveness, passed)));
     }

@@ -36,12 +36,19 @@ public final class FailoverOutlook {
         if (group.claim().isNone() || (active.equals(self) && !group.servedHere())) {
             return "unknown while the group is not served";
         }
+        List<String> standbys = group.definition().replicaHolders().stream()
+                .filter(member -> group.servedHere() ? !member.equals(self) : member.equals(self))
+                .toList();
+        String check = (group.servedHere() ? "on " + String.join(" or ", standbys) + ", " : "") + "run: sfo check "
+                + group.definition().name();
+        // If the active appliance has failed, the check names the command that takes over nevertheless.
+        String details = group.servedHere() ? "" : "; " + check;
         if (!active.equals(self) && group.definition().isSpare(self)) {
             return "not to this spare"
                     + group.definition()
                             .standbyOf(active)
                             .map(standby -> "; the standby is " + standby)
-                            .orElse("");
+                            .orElse("") + details;
         }
         String blockers = group.reasons().stream()
                 .filter(reason -> reason.weight() == Reason.Weight.BLOCKS)
@@ -49,26 +56,23 @@ public final class FailoverOutlook {
                 .distinct()
                 .collect(Collectors.joining(", "));
         if (!blockers.isEmpty()) {
-            return "not ready: " + blockers;
+            return "not ready: " + blockers + details;
         }
         List<Volume> replicated = group.definition().volumes().stream()
                 .filter(volume -> volume.kind().hasReplica())
                 .toList();
         for (Volume volume : replicated) {
             if (sync(group, volume).filter(UNUSABLE::contains).isPresent()) {
-                return "not ready: the replica of " + volume.name() + " is not usable";
+                return "not ready: the replica of " + volume.name() + " is not usable" + details;
             }
         }
-        List<String> standbys = group.definition().replicaHolders().stream()
-                .filter(member -> group.servedHere() ? !member.equals(self) : member.equals(self))
-                .toList();
+
         boolean backedUp = backups.orElse(List.of()).stream()
                 .anyMatch(b -> b.good() && b.appliance().equals(active) && standbys.contains(b.keptBy()));
         if (!backedUp && backups.isPresent() && !group.servedHere()) {
-            return "not ready: no valid config backup of " + active;
+            return "not ready: no valid config backup of " + active + details;
         }
-        String check = (group.servedHere() ? "on " + String.join(" or ", standbys) + ", " : "") + "run: sfo check "
-                + group.definition().name();
+
         for (Volume volume : replicated) {
             if (volume.bySnapshots()
                     || volume.mirrorsAsynchronously()

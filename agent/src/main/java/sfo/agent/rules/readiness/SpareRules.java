@@ -42,14 +42,15 @@ public final class SpareRules {
                 .isPresent();
         String text = self + " is a spare: the volumes are "
                 + standby.map(it -> "mirrored to " + it).orElse("not mirrored to any member");
-        String there = standby.map(it -> "on " + it + ", run: sfo failover " + group.name())
+        String there = standby.map(it -> "on " + it + ", run: sfo check " + group.name())
                 .orElse("bring " + from + " back online");
         return Optional.of(
                 standbyUsable || !isComplete(group, own)
                         ? ReasonCode.SPARE.blocks(text, there)
                         : ReasonCode.SPARE.lossy(
                                 text + ", and " + self + " has only an older copy",
-                                there + "; if that is impossible, to serve the older copy, run: sfo failover "
+                                there
+                                        + "; if no other member can take over, to serve the older copy, run: sfo failover "
                                         + group.name() + " --accept-loss"));
     }
 

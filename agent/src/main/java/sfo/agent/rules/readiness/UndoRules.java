@@ -110,7 +110,8 @@ public final class UndoRules {
         return reasons.stream()
                 .filter(r -> !(r.weight() == Weight.WARNS
                         || (r.weight() == Weight.LOSSY && acceptLoss)
-                        || (override.isPresent() && FenceRules.isOfDeath(r))))
+                        || (override.isPresent()
+                                && (FenceRules.isOfDeath(r) || FailoverAdvice.isOverridden(r, acceptLoss)))))
                 .toList();
     }
 

@@ -229,7 +229,8 @@ class ReadinessTest {
         assertThat(broken)
                 .extracting(Reason::code)
                 .containsExactly("NO-BACKUP", "MIRROR-MISSING", "NIC-MISSING", "ADAPTER-LACKS", "STARTED-AT-BOOT");
-        assertThat(UndoRules.refusing(broken, Optional.of("I want it"), true)).isEqualTo(broken);
+        assertThat(UndoRules.refusing(broken, Optional.of("I want it"), true))
+                .isEqualTo(broken.subList(1, broken.size()));
         assertThat(broken).allMatch(r -> !r.mend().isEmpty());
         assertThat(broken.get(2).text()).contains("eth0", "eth7");
     }

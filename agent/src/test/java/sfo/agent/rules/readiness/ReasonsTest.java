@@ -371,10 +371,14 @@ class ReasonsTest {
             assertThat(refusing(doubt, false, true)).isTrue();
             assertThat(refusing(doubt, true, false)).isFalse();
         }
-        for (String code : List.of("NO-BACKUP", "MIRROR-UNFIT", "NIC-MISSING", "STARTED-AT-BOOT", "HELD-ELSEWHERE")) {
+        for (String code : List.of("MIRROR-UNFIT", "NIC-MISSING", "STARTED-AT-BOOT", "HELD-ELSEWHERE")) {
             assertThat(refusing(new Reason(code, Weight.BLOCKS, "", ""), true, true))
                     .isTrue();
         }
+        Reason noBackup = new Reason("NO-BACKUP", Weight.BLOCKS, "", "");
+        assertThat(refusing(noBackup, true, false)).isTrue();
+        assertThat(refusing(noBackup, false, true)).isTrue();
+        assertThat(refusing(noBackup, true, true)).isFalse();
         Reason lossy = new Reason("MIRROR-BEHIND", Weight.LOSSY, "", "");
         assertThat(refusing(lossy, true, false)).isTrue();
         assertThat(refusing(lossy, false, true)).isFalse();

@@ -182,8 +182,10 @@ public final class ElectionMachine {
 
     /** The voters that could grant a claim now. */
     public Set<String> availableVoters(GroupDefinition group, String failed) {
-        return withOwnVote(
-                context.otherVoters(group).stream().filter(voter -> !voter.equals(failed) && liveness.canVote(voter)));
+        return withOwnVote(context.otherVoters(group).stream()
+                .filter(voter -> !voter.equals(failed)
+                        && liveness.canVote(voter)
+                        && liveness.heartbeat(voter).filter(Beat::standingBy).isPresent()));
     }
 
     /**

@@ -8,6 +8,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.member.core.Answers;
 import sfo.agent.rules.member.core.Assessment;
@@ -40,6 +41,7 @@ import sfo.protocol.events.SagaEvent;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Propose.Basis;
 import sfo.protocol.plan.Plan;
@@ -164,8 +166,11 @@ public final class FailoverMachine {
         boolean byLease = !options.fence()
                 && operation.isIn(FailoverState.Assessing.class)
                 && preflight.isStoppedByLease(assessment, Duration.ofMillis(operation.elapsedMillis()));
-        List<Reason> reasons =
-                byLease ? preflight.findingsAfterLease(assessment, isOverridden()) : objections(assessment);
+        List<Reason> reasons = preflight.advised(
+                assessment,
+                withMissingVotes(
+                        assessment,
+                        byLease ? preflight.findingsAfterLease(assessment, isOverridden()) : objections(assessment)));
         preflight.recordProof(assessment, operation.get().waitingSinceWall());
         if (preflight.isClaimedByAnother(from)) {
             yieldTo(context.claim()); // Nothing was proved about the new owner.
@@ -201,6 +206,21 @@ public final class FailoverMachine {
                 awaitLease(new FailoverState.Takeover(assessment, plan, claim, byLease));
             }
         }
+    }
+
+    /** A failover that nothing else refuses asks the voters, because one may be starting just now. */
+    private List<Reason> withMissingVotes(Assessment assessment, List<Reason> found) {
+        boolean proceeds = !options().dryRun()
+                && UndoRules.refusing(found, options().override(), options().acceptLoss())
+                        .isEmpty();
+        return proceeds || automatic.isRunning() || ReasonCode.PEER_ALIVE.isIn(found)
+                ? found
+                : Stream.concat(found.stream(), preflight.missingVotes(assessment).stream())
+                        .toList();
+    }
+
+    private void refuse(Assessment assessment, Answer refusal) {
+        operation.finish(Answer.refused(refusal.text(), preflight.advised(assessment, refusal.reasons())));
     }
 
     /** The findings, without those that fencing is about to remove. */
@@ -249,10 +269,10 @@ public final class FailoverMachine {
         String from = assessment.from();
         Set<String> available = election.availableVoters(assessment.group(), from);
         if (!isOverridden() && !GroupRules.suffice(assessment.group(), available)) {
-            operation.finish(FailoverRefusals.noMajority(assessment, available.size(), "are available", List.of()));
+            refuse(assessment, FailoverRefusals.noMajority(assessment, available.size(), "are available", List.of()));
             return;
         }
-        operation.enterAndWait(new FailoverState.Fencing());
+        operation.enterAndWait(new FailoverState.Fencing(assessment));
         operation.showRunning("fence", "Power off " + from + " with " + fenceAgent(from), "");
         context.warn("failover of group " + context.group() + ": powering off " + from + " with " + fenceAgent(from));
         context.emit(new MemberEffect.Fence(operation.get().requestId(), from));
@@ -276,7 +296,9 @@ public final class FailoverMachine {
             operation.enterAndWait(new FailoverState.Reassessing(result.off()));
             assess(result.appliance(), List.of(FenceRules.evidence(agent, result.off(), result.detail())));
         } else {
-            operation.finish(FailoverRefusals.fenceFailed(context.group(), agent, result));
+            refuse(
+                    operation.stage(FailoverState.Fencing.class).orElseThrow().assessment(),
+                    FailoverRefusals.fenceFailed(context.group(), agent, result));
         }
     }
 
@@ -357,11 +379,13 @@ public final class FailoverMachine {
         } else if (hasResponded(state.takeover())) {
             operation.finish(FailoverRefusals.stillResponding(assessment));
         } else if (operation.hasWaited(CurrentOperation.PEER_TIMEOUT.plus(lease.voteDelay()))) {
-            operation.finish(FailoverRefusals.noMajority(
+            refuse(
                     assessment,
-                    votes.size(),
-                    "acknowledged the claim",
-                    state.ballot().refusals()));
+                    FailoverRefusals.noMajority(
+                            assessment,
+                            votes.size(),
+                            "acknowledged the claim",
+                            state.ballot().refusals()));
         }
     }
 

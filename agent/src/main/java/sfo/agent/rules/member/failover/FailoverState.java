@@ -13,7 +13,7 @@ public sealed interface FailoverState extends Stage {
     record Assessing() implements FailoverState {}
 
     /** Every other check has passed, and the fence device is powering the failed appliance off. */
-    record Fencing() implements FailoverState {}
+    record Fencing(Assessment assessment) implements FailoverState {}
 
     /**
      * The checks run again. If the appliance still responds, the device has powered off a different machine.

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupRules.Standing;
+import sfo.agent.rules.group.VoterRules;
 import sfo.agent.rules.member.core.Assessment;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.Input;
@@ -22,6 +23,7 @@ import sfo.agent.rules.member.liveness.PeerState;
 import sfo.agent.rules.member.replication.LocalReplicas;
 import sfo.agent.rules.member.serving.ServiceMonitor;
 import sfo.agent.rules.readiness.CheckVerdict;
+import sfo.agent.rules.readiness.FailoverAdvice;
 import sfo.agent.rules.readiness.FenceRules;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.rules.readiness.ReplicaRules;
@@ -93,10 +95,7 @@ public final class Preflight {
             // An appliance that took over from this one may be silent now (I7).
             return refused(
                     "cannot fail over " + group + ": " + self + " already holds the claim but is not serving the group",
-                    ReasonCode.HELD_HERE.blocks(
-                            "the latest claim known to " + self + " is its own (" + claim.tag()
-                                    + "); it resumes serving when another member confirms the claim",
-                            "to resume without that confirmation, run: sfo resume " + group));
+                    heldHere());
         }
         if (!context.otherMembers().contains(from)) {
             return Optional.of(Answer.of(
@@ -276,14 +275,47 @@ public final class Preflight {
         context.reply(result.requestId(), result.assessment().map(this::verdict).orElseGet(() -> notAssessed(result)));
     }
 
-    /** While the active appliance responds, its own check names the voters that are silent. */
-    private Optional<Reason> missingVotes(Assessment assessment) {
-        Set<String> available = election.availableVoters(assessment.group(), assessment.from());
-        return context.ownsClaim()
-                        || liveness.heartbeat(assessment.from()).isPresent()
-                        || GroupRules.suffice(assessment.group(), available)
-                ? Optional.empty()
-                : Optional.of(FailoverRefusals.tooFewVoters(assessment.group(), available.size(), "are available"));
+    /** Why a failover would not get enough votes now. */
+    Optional<Reason> missingVotes(Assessment assessment) {
+        GroupDefinition group = assessment.group();
+        Set<String> available = election.availableVoters(group, assessment.from());
+        if (GroupRules.suffice(group, available) || GroupRules.suffice(group, Set.of(context.self()))) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                liveness.heartbeat(assessment.from()).isPresent()
+                        ? VoterRules.noMajority("a failover", group, available, assessment.from())
+                        : FailoverRefusals.tooFewVoters(group, available.size(), "are available"));
+    }
+
+    /** The findings with remedies that work, if the active appliance has failed. */
+    List<Reason> advised(Assessment assessment, List<Reason> findings) {
+        return liveness.heartbeat(assessment.from()).isPresent()
+                ? findings
+                : FailoverAdvice.completed(
+                        context.group(),
+                        findings,
+                        findings(assessment, false, true).stream().anyMatch(reason -> reason.weight() == Weight.LOSSY));
+    }
+
+    /** What refuses a failover before its checks run. */
+    private List<Reason> notAdmitted() {
+        if (context.ownsClaim()) {
+            return List.of(heldHere());
+        }
+        return context.journal().openOperation().stream()
+                .map(saga -> ReasonCode.DESTINATION_BUSY.blocks(
+                        "operation " + saga + " has not ended on " + context.self(),
+                        "run: sfo status " + context.group()))
+                .toList();
+    }
+
+    private Reason heldHere() {
+        return ReasonCode.HELD_HERE.blocks(
+                "the latest claim known to " + context.self() + " is its own ("
+                        + context.claim().tag() + "); it resumes serving when another member confirms the claim",
+                "to resume without that confirmation, run: sfo resume " + context.group()
+                        + (context.journal().mayWriteAlone() ? "" : " --override \"REASON\""));
     }
 
     /** The active appliance reports what it knows of the others, and what would prevent a failover back to itself. */
@@ -295,9 +327,14 @@ public final class Preflight {
                     : fenced
                             ? FenceRules.against(findings(assessment, false, false), false, context.group())
                             : findings(assessment, true, false);
-            List<Reason> all = Stream.concat(reasons.stream(), missingVotes(assessment).stream())
+            List<Reason> all = Stream.of(
+                            notAdmitted().stream(),
+                            reasons.stream(),
+                            missingVotes(assessment).filter(any -> !context.ownsClaim()).stream())
+                    .flatMap(part -> part)
                     .toList();
-            return CheckVerdict.of(context.group(), context.self(), false, all, assessment.dossier());
+            return CheckVerdict.of(
+                    context.group(), context.self(), false, advised(assessment, all), assessment.dossier());
         }
         List<Reason> reasons = new ArrayList<>(UndoRules.holderReadiness(
                 context.definition(),

@@ -121,7 +121,8 @@ class FailoverMachineTest {
         assertThat(b.answer())
                 .isEqualTo(new Answer(
                         exit,
-                        "a failover of group files would " + word,
+                        "a failover of group files would " + word
+                                + (exit == ExitCode.DONE ? "; to start it, run: sfo failover files" : ""),
                         reasons,
                         Optional.of(new Views.CheckView(
                                 "files",

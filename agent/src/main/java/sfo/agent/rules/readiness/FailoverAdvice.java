@@ -1,0 +1,72 @@
+package sfo.agent.rules.readiness;
+
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Reason.Weight;
+import sfo.protocol.model.ReasonCode;
+
+/**
+ * Each finding suggests the flag that answers it alone. This class makes them suggest one command with all the flags that the
+ * failover needs, so that the command is not refused for another finding.
+ */
+public final class FailoverAdvice {
+    private static final String OVERRIDE = " --override \"REASON\"";
+    private static final String ACCEPT_LOSS = " --accept-loss";
+    private static final Predicate<Reason> OVERRIDABLE = FenceRules.DOUBTS.or(ReasonCode.anyOf(
+            ReasonCode.NO_MAJORITY, ReasonCode.FENCE_FAILED, ReasonCode.FENCE_SILENT, ReasonCode.NO_BACKUP));
+
+    private FailoverAdvice() {}
+
+    /** Whether these flags let a failover proceed despite the finding. */
+    static boolean isOverridden(Reason reason, boolean acceptLoss) {
+        return OVERRIDABLE.test(reason) && (acceptLoss || !ReasonCode.NO_BACKUP.isOf(reason));
+    }
+
+    /**
+     * @param findings all findings, including those that the operator has already accepted
+     * @param lossIfOverridden whether only the voters, which an override does not ask, can show that the replicas are current
+     */
+    public static List<Reason> completed(String group, List<Reason> findings, boolean lossIfOverridden) {
+        boolean override = findings.stream().anyMatch(OVERRIDABLE);
+        boolean loss = findings.stream().anyMatch(reason -> reason.weight() == Weight.LOSSY)
+                || ReasonCode.NO_BACKUP.isIn(findings);
+        String failover = "sfo failover " + group;
+        String command = failover
+                + (override ? OVERRIDE : "")
+                + (loss
+                        ? ACCEPT_LOSS
+                        : override && lossIfOverridden
+                                ? ACCEPT_LOSS + "; without the voters, it is unknown whether writes are missing here"
+                                : "");
+        String others = findings.stream()
+                .filter(reason -> reason.weight() == Weight.BLOCKS && !OVERRIDABLE.test(reason))
+                .map(Reason::code)
+                .distinct()
+                .collect(Collectors.joining(", "));
+        return findings.stream()
+                .map(reason -> {
+                    String remedy = remedy(reason, failover + OVERRIDE);
+                    String partial = failover + (OVERRIDABLE.test(reason) ? OVERRIDE : ACCEPT_LOSS);
+                    return remedy.contains(partial)
+                            ? reason.withRemedy((others.isEmpty() ? "" : "after correcting " + others + ": ")
+                                    + remedy.replace(partial, command))
+                            : reason;
+                })
+                .toList();
+    }
+
+    /** These findings also occur while the active appliance is running, so their own remedies name no failover. */
+    private static String remedy(Reason reason, String command) {
+        if (ReasonCode.NO_BACKUP.isOf(reason)) {
+            return reason.mend()
+                    + "; or, if you have verified that it is powered off, to use the definition that is stored here, run: "
+                    + command;
+        }
+        return reason.mend()
+                + (ReasonCode.FENCE_SILENT.isOf(reason)
+                        ? "; or, if you have verified that the appliance is powered off, run: " + command
+                        : "");
+    }
+}
