@@ -237,6 +237,7 @@ final class Group {
      */
     private boolean aloneUnseen(Part part) {
         return !world.automatic
+                && !world.attended
                 && parts().anyMatch(other -> other != part
                         && isMember(other)
                         && (!isToldOf(part, other) || (world.spares && !part.node.answers()))
@@ -267,7 +268,14 @@ final class Group {
 
     /** Two servers, or what was lost, are from here on what an operator took upon himself. */
     void excuse(String why) {
-        if (excuse.isEmpty() && !world.automatic) {
+        if (!world.automatic && !world.attended) {
+            excuseMistake(why);
+        }
+    }
+
+    /** The operator has confirmed a condition that is not true. */
+    void excuseMistake(String why) {
+        if (excuse.isEmpty()) {
             world.tell("-- from here on on the operator's word" + of() + ": " + why);
             excuse = why;
             world.excused = true;

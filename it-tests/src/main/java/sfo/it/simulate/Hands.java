@@ -257,7 +257,7 @@ final class Hands {
     }
 
     private void run(String id, Step step, java.util.function.Supplier<String> effect, Done done) {
-        long takes = world.chance(0.03) ? world.dice(3_000) : 5 + world.dice(250);
+        long takes = world.mishap(0.03) ? world.dice(3_000) : 5 + world.dice(250);
         boolean created = part.sagaState(id)
                 .opened()
                 .filter(o -> o.kind() == SagaEvent.Kind.START)
@@ -405,7 +405,10 @@ final class Hands {
         if (step.resource() instanceof Resource.OpenInterface && isApplied(title)) {
             world.tell(part.name + " closes" + part.group.of());
         }
-        if (was.isNothing() || was.get("served").equals("yes") || step.resource() instanceof Resource.PrimaryVolume) {
+        if (was.isNothing()
+                || was.equals(Facts.NOTHING.withForcedUnmount())
+                || was.get("served").equals("yes")
+                || step.resource() instanceof Resource.PrimaryVolume) {
             host.remove(title);
         } else {
             host.put(title, was);

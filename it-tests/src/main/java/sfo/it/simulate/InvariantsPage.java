@@ -69,6 +69,14 @@ final class InvariantsPage {
                 one more fault strikes the group at rest, which must be served again within 150 s unless no member could serve it. Every
                 second, the command that the status suggests is tried on the same state, and must not be refused.
 
+                Seeds from 7,000,000,000 on have five or more voters, whose messages are delayed until the candidate's next attempt.
+                In every schedule, the votes are counted independently of the candidate.
+
+                Seeds from 8,000,000,000 on interrupt a schedule of the first seven ranges, and leave some appliances off. An
+                administrator then types what the status and the check suggest, which must succeed and lead to served clients. Planned
+                commands follow: each must do what its dry run predicts, and keep the service. Finally the other appliances return.
+                An override excuses nothing here, unless another appliance had taken the group over.
+
                 Each invariant is checked after every event that could break it. I7 is also checked after all faults are repaired,
                 and I8 only in schedules with config backups. I5 concerns processes, so only real scenarios test it. Two active
                 appliances or lost writes are not a violation if an operator caused them: with `--override`, `--accept-loss`,

@@ -279,6 +279,7 @@ final class Mirror {
             } else if (world.chance(0.2) || world.now() - s.side.heard >= Timings.REPLICA_TIMEOUT.toMillis()) {
                 if (s.side.sync == Sync.REPLICATING) {
                     s.side.is(Sync.LOST, s.side.linkLived);
+                    s.side.link = ""; // The adapter closes the export, also after a handover.
                 }
                 if (s.side.offered.isNone()) {
                     close(s);

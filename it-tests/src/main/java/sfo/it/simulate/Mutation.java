@@ -756,6 +756,12 @@ enum Mutation {
     IGNORE_THE_RECORD_OF_A_VOTER(World.FIRST_AUTOMATIC, VoteDefects.ignoringRecords(GroupMessage.Propose.Basis.RECORD)),
     /** counts the refusal of an earlier proposal as a vote for the claim that the voter has only heard of */
     COUNT_A_REFUSAL(World.FIRST_WITH_DELAYED_VOTES, VoteDefects.ignoringWhatWasProposed()),
+    /** still needs a majority for the lease after an override */
+    KEEP_THE_LEASE_AFTER_AN_OVERRIDE(World.FIRST_WITH_ADMINISTRATOR, OperatorDefects.keepingTheLeaseAfterAnOverride()),
+    /** passes a check although a failover would find no majority */
+    CHECK_WITHOUT_THE_VOTERS(World.FIRST_WITH_ADMINISTRATOR, OperatorDefects.checkingWithoutTheVoters()),
+    /** moves a group to a member whose lease no majority can renew */
+    MOVE_WITHOUT_A_MAJORITY(World.FIRST_WITH_ADMINISTRATOR, OperatorDefects.handingOverWithoutAMajority()),
     /** cedes a group to a standby that lacks writes */
     CEDE_WITHOUT_PROOF(World.FIRST_WITH_AILMENTS, HealthDefects.cedingWithoutProof()),
     /** neither repairs a fault nor hands over for it */

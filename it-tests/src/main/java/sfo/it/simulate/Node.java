@@ -25,6 +25,9 @@ final class Node {
 
     boolean power;
     boolean frozen;
+    /** Whether it stays off until the administrator has repaired it. */
+    boolean outOfOrder;
+
     private int boots;
     private long upAt;
     private final double rate;
@@ -110,7 +113,7 @@ final class Node {
     // --- what befalls it
 
     void powerOn() {
-        if (!power) {
+        if (!power && !outOfOrder) {
             power = true;
             frozen = false;
             int boot = ++boots;
@@ -122,6 +125,11 @@ final class Node {
                 }
             });
         }
+    }
+
+    void breakDown() {
+        outOfOrder = true;
+        powerCut();
     }
 
     void powerCut() {
@@ -210,6 +218,9 @@ final class Node {
 
     /** An address has just opened here; whether that is the last thing that this run of the agent sees. */
     boolean diesOfOpening() {
+        if (world.attended) {
+            return false;
+        }
         boolean dies = dying.isPresent();
         dying.ifPresent(number -> {
             long millis = number * 15L;

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -21,6 +22,7 @@ import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.group.LeaseRules;
 import sfo.agent.rules.member.Decision;
+import sfo.agent.rules.member.MemberStatus;
 import sfo.agent.rules.member.Memory;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.Member;
@@ -97,6 +99,8 @@ final class Part {
     private final Map<String, OperatorRequest> wishes = new HashMap<>();
     /** What an operator's command goes on with, by the name under which it is answered. */
     private final Map<String, Runnable> then = new HashMap<>();
+
+    private final Map<String, CompletableFuture<Answer>> awaited = new HashMap<>();
     /** An appliance that lives, whose death was proved here because no channel leads there, and no lease binds it. */
     private Optional<Part> apartFrom = Optional.empty();
     /** The last operation that an operator began here put up with lost writes. */
@@ -373,13 +377,7 @@ final class Part {
         }
         if (state.definition().flatMap(GroupDefinition::drills).isPresent()) {
             drills.tick(new GroupViews.Known(
-                    state,
-                    standing(),
-                    memory.replicas().states(),
-                    List.of(),
-                    List.of(),
-                    Optional.empty(),
-                    ""));
+                    state, standing(), memory.replicas().states(), List.of(), List.of(), Optional.empty(), ""));
         }
         node.laterAnyway(1_000, this::tick);
     }
@@ -603,8 +601,8 @@ final class Part {
 
     /** A device is sometimes slow, and sometimes fails. An administrator switches the appliance on again later. */
     private void fence(MemberEffect.Fence a) {
-        node.later(world.chance(0.2) ? world.dice(15_000) : 100 + world.dice(1_500), () -> {
-            boolean off = !world.chance(0.1);
+        node.later(world.mishap(0.2) ? world.dice(15_000) : 100 + world.dice(1_500), () -> {
+            boolean off = !world.mishap(0.1);
             if (off) {
                 Node victim = world.node(a.appliance());
                 victim.powerCut();
@@ -669,6 +667,25 @@ final class Part {
     }
 
     // --- operators
+
+    /** What {@code sfo status} is made from. */
+    GroupViews.Known status() {
+        return MemberStatus.known(
+                me,
+                state,
+                memory,
+                moment(),
+                state.openOperation().or(state::servingSaga).map(this::sagaState));
+    }
+
+    CompletableFuture<Answer> ask(OperatorRequest request) {
+        String id = world.freshId();
+        CompletableFuture<Answer> answer = new CompletableFuture<>();
+        wishes.put(id, request);
+        awaited.put(id, answer);
+        take(new Input.Request(id, request));
+        return answer;
+    }
 
     void types(OperatorRequest wish) {
         types(wish, () -> {});
@@ -740,6 +757,7 @@ final class Part {
 
     private void replied(String id, Answer answer) {
         OperatorRequest wish = wishes.remove(id);
+        Optional.ofNullable(awaited.remove(id)).ifPresent(reply -> reply.complete(answer));
         if (world.automatic && wish == null && answer.text().startsWith("the operation failed and was rolled back")) {
             failedUnder =
                     state.definition().flatMap(GroupDefinition::autoFailover).map(AutoFailover::since);
@@ -801,7 +819,7 @@ final class Part {
                     && failover.request().override().isEmpty()) {
                 group.votes.check(state.definition().orElseThrow(), o.claim());
             }
-            if (takesOver && world.automatic) {
+            if (takesOver && o.by().user().equals(AutomaticFailover.OPERATOR)) {
                 checkAutomatic(o);
             }
             if (o.kind() != SagaEvent.Kind.HAND_OVER) {

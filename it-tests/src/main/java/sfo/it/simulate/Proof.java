@@ -24,6 +24,7 @@ import sfo.protocol.control.Views.DossierView;
 import sfo.protocol.control.Views.EvidenceView;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Nic;
 import sfo.protocol.model.Reason;
 
 /** Probes and looks, as an appliance's assessor does; and whether silence was worth what it was taken for. */
@@ -98,44 +99,49 @@ final class Proof {
         evidence = a.evidence();
         Part from = part.group.on(a.from());
         Instant began = part.node.wall();
-        Runnable validate =
-                () -> part.take(new Input.Assessed(a.requestId(), a.request(), Optional.empty(), "no such wish"));
-        if (a.request() instanceof OperatorRequest.Failover f) {
-            prove(from, dossier -> {
-                boolean override = f.request().override().isPresent();
-                // of three and more an override is a minority's claim, too: another one may be served by another
-                boolean withoutVotes = override && part.group.size() > 2;
-                if (withoutVotes || (from.node.power && override)) {
+        if (!a.prove()) {
+            part.node.later(PROBE, () -> report(a, Optional.empty(), began));
+            return;
+        }
+        prove(from, dossier -> {
+            if (a.request() instanceof OperatorRequest.Failover f
+                    && !f.request().dryRun()) {
+                // With three or more voters, an override may also compete with the claim of a third appliance.
+                if (f.request().override().isPresent() && (part.group.size() > 2 || from.node.power)) {
                     part.group.excuse("override on " + part.name);
                 } else if (apart && !LeaseRules.binds(a.known())) {
                     part.cutApartFrom(from);
                 }
-                Backups.Newest newest = world.whole
-                        ? part.node.backups.newestFor(from, part.claim(), a.justHandedOver())
-                        : new Backups.Newest(Optional.empty(), Optional.empty());
-                GroupDefinition group = BackupRules.newer(a.known(), newest.inventory());
-                List<Reason> reasons = new ArrayList<>(ReadinessRules.dossier(a.known(), dossier, Map.of()));
-                reasons.addAll(readiness(a, group, newest.flaw(), dossier, began));
-                part.take(new Input.Assessed(
-                        a.requestId(),
-                        a.request(),
-                        Optional.of(new Assessment(group, a.from(), reasons, Optional.of(dossier))),
-                        ""));
-            });
-        } else {
-            part.node.later(PROBE, validate);
-        }
+            }
+            report(a, Optional.of(dossier), began);
+        });
+    }
+
+    private void report(MemberEffect.Assess a, Optional<DossierView> dossier, Instant began) {
+        Backups.Newest newest = world.whole && !part.claim().appliance().equals(part.name)
+                ? part.node.backups.newestFor(part.group.on(a.from()), part.claim(), a.justHandedOver())
+                : new Backups.Newest(Optional.empty(), Optional.empty());
+        GroupDefinition group = BackupRules.newer(a.known(), newest.inventory());
+        List<Reason> reasons = new ArrayList<>();
+        dossier.ifPresent(proof -> reasons.addAll(ReadinessRules.dossier(a.known(), proof, Map.of())));
+        reasons.addAll(readiness(a, group, newest.flaw(), dossier, began));
+        part.take(new Input.Assessed(
+                a.requestId(), a.request(), Optional.of(new Assessment(group, a.from(), reasons, dossier)), ""));
     }
 
     private List<Reason> readiness(
-            MemberEffect.Assess a, GroupDefinition group, Optional<String> flaw, DossierView dossier, Instant began) {
+            MemberEffect.Assess a,
+            GroupDefinition group,
+            Optional<String> flaw,
+            Optional<DossierView> dossier,
+            Instant began) {
         if (part.group.hasVolume()) {
             part.group.mirror.examine(part);
         }
         Map<String, MirrorState> mirrors = part.group.hasVolume() ? Map.of(Group.VOLUME, part.mirrorState()) : Map.of();
         Optional<Instant> death = a.death()
                 .or(() -> Optional.of(began)
-                        .filter(at -> Verdict.DEAD.isOf(dossier)
+                        .filter(at -> dossier.filter(Verdict.DEAD::isOf).isPresent()
                                 && LossTimes.areTrustworthy(mirrors.values(), at, part.node.wall())));
         return world.core.readiness(new ReadinessRules.Input(
                 group,
@@ -146,7 +152,11 @@ final class Proof {
                 part.lastSign(a.from()).map(PeerResponse::at),
                 death,
                 flaw,
-                List.of("eth0", "eth1"),
+                world.attended
+                        ? group.interfaces().get(0).nics().values().stream()
+                                .map(Nic::device)
+                                .toList()
+                        : List.of("eth0", "eth1"),
                 List.of(),
                 List.of()));
     }

@@ -374,7 +374,7 @@ final class Saga {
                     5 + part.world.dice(60),
                     () -> take(new SagaInput.Checked(a.done().stream()
                             // a busy host is too slow to look, and a server may have ended
-                            .filter(step -> !part.hands.holds(step) || part.world.chance(0.01))
+                            .filter(step -> !part.hands.holds(step) || part.world.mishap(0.01))
                             .map(step -> step.resource().title())
                             .findFirst()
                             .orElse(""))));

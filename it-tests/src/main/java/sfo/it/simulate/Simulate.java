@@ -30,7 +30,9 @@ public final class Simulate implements Callable<Integer> {
                     + " to the last two for units and drills. From " + World.FIRST_INTERRUPTED
                     + " on, faults strike during operations, and from " + World.FIRST_WITH_AILMENTS
                     + " on, disks, daemons and links fail. From " + World.FIRST_WITH_SHORT_LEASES
-                    + " on, leases are short too")
+                    + " on, leases are short too. From " + World.FIRST_WITH_DELAYED_VOTES
+                    + " on, votes are delayed. From " + World.FIRST_WITH_ADMINISTRATOR
+                    + " on, appliances stay off and an administrator follows the advice")
     private long seed = System.nanoTime() & 0xffffff;
 
     @Option(

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 import sfo.agent.rules.definition.GrowthRules;
@@ -70,10 +71,15 @@ final class Simulation {
 
     static Result run(Core core, long seed) {
         long base = World.baseOf(seed);
-        Schedule schedule = seed >= World.FIRST_WITH_DELAYED_VOTES
+        Schedule schedule = seed >= World.FIRST_WITH_DELAYED_VOTES && seed < World.FIRST_WITH_ADMINISTRATOR
                 ? new Schedule(DelayedVotes.VOTERS, DelayedVotes.schedule(new Random(seed)))
                 : schedule(base);
-        return run(core, seed, schedule.members(), schedule.actions());
+        List<Action> actions = schedule.actions();
+        // The administrator's part begins at any point of the schedule.
+        int played = seed < World.FIRST_WITH_ADMINISTRATOR
+                ? actions.size()
+                : 1 + new SplittableRandom(~seed).nextInt(actions.size());
+        return run(core, seed, schedule.members(), actions.subList(0, played));
     }
 
     private static Schedule schedule(long seed) {
@@ -166,8 +172,14 @@ final class Simulation {
         World world = new World(core, World.baseOf(seed), members);
         Optional<World.Violation> violation = Optional.empty();
         try {
-            play(world, actions);
-            if (world.sick && world.waits.isEmpty()) {
+            long last = play(world, actions);
+            if (seed >= World.FIRST_WITH_ADMINISTRATOR) {
+                world.runUntil(world.now() + last);
+                new Aftermath(world, seed).run();
+            } else {
+                settle(world, last);
+            }
+            if (world.sick && !world.attended && world.waits.isEmpty()) {
                 Liveness.check(world, seed);
                 settle(world, 0);
             }
@@ -194,7 +206,8 @@ final class Simulation {
                 world.story());
     }
 
-    private static void play(World world, List<Action> actions) {
+    /** Returns how far ahead the last action is. */
+    private static long play(World world, List<Action> actions) {
         world.nodes.forEach(Node::powerOn);
         for (Group group : world.groups) {
             group.mirror.tick();
@@ -208,8 +221,7 @@ final class Simulation {
         for (Action action : actions) {
             world.later(action.at(), () -> befalls(world, action));
         }
-        long last = actions.isEmpty() ? 0 : actions.get(actions.size() - 1).at();
-        settle(world, last);
+        return actions.isEmpty() ? 0 : actions.get(actions.size() - 1).at();
     }
 
     /** Heals everything after the last action, which is this far ahead. */
@@ -225,7 +237,7 @@ final class Simulation {
         world.groups.forEach(Group::checkQuiet);
     }
 
-    private static void heal(World world) {
+    static void heal(World world) {
         world.tell("-- all is healed");
         world.network.heal();
         for (Node node : world.nodes) {

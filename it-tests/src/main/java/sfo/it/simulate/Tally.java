@@ -60,6 +60,6 @@ final class Tally {
                 + (causes.isEmpty() ? "" : " " + causes)
                 + (automatic.sum() == 0 ? "" : "; " + automatic.sum() + " automatic failovers")
                 + (drills.sum() == 0 ? "" : "; " + drills.sum() + " drills")
-                + (recoveries.sum() == 0 ? "" : "; " + recoveries.sum() + " recoveries from an ailment");
+                + (recoveries.sum() == 0 ? "" : "; " + recoveries.sum() + " recoveries from an outage");
     }
 }

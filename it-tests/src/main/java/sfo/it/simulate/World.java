@@ -26,6 +26,7 @@ final class World {
     static final long FIRST_WITH_AILMENTS = 5_000_000_000L;
     static final long FIRST_WITH_SHORT_LEASES = 6_000_000_000L;
     static final long FIRST_WITH_DELAYED_VOTES = 7_000_000_000L;
+    static final long FIRST_WITH_ADMINISTRATOR = 8_000_000_000L;
     static final long WITH_UNITS_AND_DRILLS = 500_000_000L;
     /** Of every 500 automatic schedules, those from this one on start with agents that lack the vote. */
     static final long WITH_TIMING_RULE = 400;
@@ -97,11 +98,14 @@ final class World {
     private long now;
     private long order;
     long steps;
+    /** Whether the faults have ended and an {@link Administrator} is at work. Messages and steps are then prompt. */
+    boolean attended;
+
     int automaticFailovers;
     int automaticHandovers;
     int manualMoves;
     int drills;
-    /** How often a group was served again after an ailment, within the bound. */
+    /** How often a group was served again after an ailment, within the bound, or by following advice. */
     int recoveries;
     /** Whether any group was on an operator's word for a while. */
     boolean excused;
@@ -128,6 +132,11 @@ final class World {
 
     /** The seed below {@link #FIRST_WITH_DELAYED_VOTES} whose appliances and groups this seed uses. */
     static long baseOf(long seed) {
+        if (seed >= FIRST_WITH_ADMINISTRATOR) {
+            long ranges = FIRST_WITH_DELAYED_VOTES / FIRST_WITH_MOVES;
+            long number = seed - FIRST_WITH_ADMINISTRATOR;
+            return number % ranges * FIRST_WITH_MOVES + number / ranges % FIRST_WITH_MOVES;
+        }
         return seed < FIRST_WITH_DELAYED_VOTES ? seed : seed - FIRST_WITH_DELAYED_VOTES;
     }
 
@@ -224,6 +233,11 @@ final class World {
         return random.nextDouble() < probability;
     }
 
+    /** Whether a delay or loss with this probability occurs. */
+    boolean mishap(double probability) {
+        return !attended && chance(probability);
+    }
+
     String freshId() {
         return new UUID(random.nextLong(), random.nextLong()).toString();
     }
@@ -243,9 +257,9 @@ final class World {
 
     /** Lost now and then, or late, or twice; what is late comes after what was sent later. */
     void carry(Node from, Node to, Runnable arrives) {
-        int copies = chance(0.02) ? 0 : chance(0.02) ? 2 : 1;
+        int copies = mishap(0.02) ? 0 : mishap(0.02) ? 2 : 1;
         for (int i = 0; i < copies; i++) {
-            long delay = chance(0.02) ? dice(4_000) : 1 + dice(40);
+            long delay = mishap(0.02) ? dice(4_000) : 1 + dice(40);
             if (reaches(from, to)) {
                 later(delay + network.delayOf(from.number, to.number), () -> {
                     if (reaches(from, to)) {

@@ -105,6 +105,16 @@ class SimulationTest {
         assertThat(tally.recoveries()).as("%s", tally).isGreaterThan(schedules / 2);
     }
 
+    @Test
+    void thereIsAWayOutPredictionsHoldAndPlannedOperationsKeepTheService() {
+        int schedules = 100;
+        Tally tally = new Tally();
+        assertThat(Simulation.search(new Core(), World.FIRST_WITH_ADMINISTRATOR, schedules, tally)
+                        .map(SimulationTest::story))
+                .isEmpty();
+        assertThat(tally.recoveries()).as("%s", tally).isGreaterThan(schedules / 4);
+    }
+
     private static void assertEverythingHoldsInLargerGroups(int schedules) {
         Tally tally = new Tally();
         for (long first : List.of(World.FIRST_WITH_SPARES, World.FIRST_AUTOMATIC, World.FIRST_INTERRUPTED)) {
@@ -142,7 +152,9 @@ class SimulationTest {
                 6_389_859_568L,
                 4_303_612_724L,
                 5_038_547_943L,
-                3_569_454_796L
+                3_569_454_796L,
+                8_000_001_630L,
+                8_000_001_725L
             })
     void schedulesThatOnceFailedHold(long seed) {
         assertThat(Simulation.run(new Core(), seed).violation()).isEmpty();
