@@ -7,11 +7,11 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Reason;
 
 /**
- * How an operation ended, for the operator.
+ * The result of a command.
  *
- * @param text what happened, in a sentence or two, with what to type next
- * @param reasons the coded evidence of a refusal
- * @param body what {@code --json} shows beside them: one of {@link Views}
+ * @param text a short summary, with the next command to type
+ * @param reasons the coded causes of a refusal
+ * @param body further {@code --json} output, as a record of {@link Views}
  */
 public record Answer(ExitCode exit, String text, List<Reason> reasons, Optional<Object> body) {
     public static Answer done(String text) {

@@ -20,17 +20,18 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code sfo} for every verb that an agent carries out: sends its words, prints what comes back, answers questions, ends
- * with the exit code that the agent names. Knows no verb and no option but {@code --socket PATH}.
+ * The {@code sfo} client for all commands that the agent runs. It sends the arguments, prints the output, relays
+ * prompts and exits with the agent's exit code. The only option that it consumes is {@code --socket PATH}.
  *
- * <p>Ctrl-C only detaches (exit code 130): an operation that is under way goes on in the agent. Without an agent it ends
- * with 6. Needs nothing but the JDK, and avoids what is slow to start: no lambdas, no joined strings in the common path.
+ * <p>Ctrl-C detaches with exit code 130, and a running operation continues in the agent. The exit code is 6 if no agent
+ * is running. To start quickly, the client depends only on the JDK and avoids lambdas and string concatenation on the
+ * common path.
  */
 public final class Client {
     public static final String DEFAULT_SOCKET = "/run/sfo/control.sock";
 
     private static final int MAX_FRAME = 1 << 20;
-    /** An agent says at once that it has a request. */
+    /** How long to wait for the agent to acknowledge a request, which it normally does at once. */
     private static final int TAKEN_MILLIS = 10_000;
 
     /** How long to wait for an agent that systemd has just started. */
@@ -88,7 +89,7 @@ public final class Client {
         try {
             exit = client.run();
         } catch (IOException e) {
-            // our own output is gone (sfo history | head), as a signal would have ended us
+            // Our output was closed, as in "sfo history | head". Exit as if by SIGPIPE.
             exit = 141;
         }
         Runtime.getRuntime().halt(exit);
@@ -109,7 +110,7 @@ public final class Client {
                 try {
                     print(client.err, "\n" + text + "\n");
                 } catch (IOException e) {
-                    // nobody is left to read it
+                    // Standard error is closed.
                     Runtime.getRuntime().halt(130);
                 }
             }
@@ -122,7 +123,7 @@ public final class Client {
             try {
                 send(channel, request());
             } catch (IOException e) {
-                // an agent that refuses may have closed already; why, is what it wrote before
+                // An agent that refuses the request may already have closed the socket. Read its explanation.
                 return converse(channel);
             }
             return converse(channel);
@@ -170,7 +171,7 @@ public final class Client {
         }
     }
 
-    /** Ends the client where an agent that takes connections takes no request: it is frozen, or hangs. */
+    /** Exits the client if the agent accepts the connection but never acknowledges the request. */
     private final class Patience extends Thread {
         Patience() {
             setDaemon(true);
@@ -326,7 +327,7 @@ public final class Client {
         try {
             return channel.read(buffer);
         } catch (IOException e) {
-            // reset: for us the same as its end
+            // Treat a connection reset as the end of the stream.
             return -1;
         }
     }

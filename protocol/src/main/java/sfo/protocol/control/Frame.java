@@ -7,15 +7,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One line on the control socket: a flat JSON object whose values are texts, whole numbers, booleans or lists of texts.
- * Hand-written, since the client that uses it has to start in a few milliseconds; not nested, so that no input can
- * exhaust a stack.
+ * One line on the control socket: a flat JSON object whose values are strings, integers, booleans or lists of strings.
+ * The parser uses no library, because the client must start within milliseconds. It rejects nesting, so no input can
+ * overflow the stack.
  *
- * <p>Client to agent, first: {@code argv}, {@code cwd}, {@code width}, {@code ask} (somebody can be asked), {@code
- * terminal} (lines can be redrawn), {@code sudo}. Then, when asked: {@code answer}, or {@code end} at the end of input.
+ * <p>The client first sends {@code argv}, {@code cwd}, {@code width}, {@code ask} (prompts are possible), {@code
+ * terminal} (lines can be redrawn) and {@code sudo}. It replies to a prompt with {@code answer}, or with {@code end} at
+ * the end of its input.
  *
- * <p>Agent to client: {@code out}, {@code err} (texts to print as they are); {@code ask} (a question); {@code live} (lines that replace the last such lines); {@code detach} (what to say if the operator leaves);
- * at last {@code exit}.
+ * <p>The agent sends {@code out} and {@code err} (text to print), {@code ask} (a prompt), {@code live} (lines that
+ * replace the previous live lines), {@code detach} (the message for Ctrl-C) and finally {@code exit}.
  */
 public final class Frame {
     public static final String ARGV = "argv";
@@ -32,7 +33,7 @@ public final class Frame {
     public static final String SECRET = "secret";
 
     public static final String LIVE = "live";
-    /** The agent has the request: whatever it takes, it is at work. */
+    /** Acknowledges the request, so that the client stops its timeout. */
     public static final String TAKEN = "taken";
 
     public static final String DETACH = "detach";
@@ -40,7 +41,7 @@ public final class Frame {
 
     private final Map<String, Object> fields = new LinkedHashMap<>();
 
-    /** A line that is no frame. The message says at which character, and what was expected there. */
+    /** A line that is not a valid frame. The message gives the position and what was expected. */
     public static final class Malformed extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -130,7 +131,7 @@ public final class Frame {
             } else if (c == '\n') {
                 line.append("\\n");
             } else if (c < ' ' || c == 0x7f || Character.isSurrogate(c)) {
-                // a lone surrogate has no UTF-8 form; escaped, every text survives
+                // A lone surrogate has no UTF-8 encoding, so it must be escaped.
                 line.append("\\u").append(Integer.toHexString(0x10000 | c), 1, 5);
             } else {
                 line.append(c);

@@ -8,20 +8,20 @@ import java.util.List;
 import java.util.Map;
 import sfo.protocol.model.Share;
 
-/** Shares in the settings of other servers, and what becomes of them in a group. */
+/** Shares found in another server's configuration, and the result of importing them into a group. */
 public final class Import {
     private Import() {}
 
-    /** What a settings file has: each is shown to the operator as the one or the other. */
+    /** An entry of a configuration file: either a share, or something that is skipped. */
     public sealed interface Item {}
 
     /**
-     * A share as it was served.
+     * A share as the other server defines it.
      *
-     * @param name of the SMB share, or the NFS pseudo path; empty where the settings name none
-     * @param path absolute, on the host that served it
-     * @param options in the words of {@link Share#options}
-     * @param lost settings that a group's server does not take, as they were written
+     * @param name the SMB share name or NFS pseudo path; empty if the configuration has none
+     * @param path the absolute path on the original host
+     * @param options with the keys of {@link Share#options}
+     * @param lost the unsupported settings, as they were written
      * @param warnings how access to the imported share differs from access to the original
      */
     public record Found(
@@ -51,7 +51,7 @@ public final class Import {
         }
     }
 
-    /** @param why with what to type, where that helps */
+    /** @param why the cause, with a command to type if there is one */
     public record Skipped(String file, String what, String why) implements Item {
         /** False for a remark on a whole file or on its global settings. */
         @JsonIgnore
@@ -60,7 +60,7 @@ public final class Import {
         }
     }
 
-    /** @param path where it was, on the host that served it */
+    /** @param path the share's directory on the original host */
     public record Taken(
             String file,
             String path,

@@ -16,18 +16,20 @@ import sfo.protocol.model.Route;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 
-/** What operators ask for, once parsed. */
+/** Parsed operator requests. */
 public final class Requests {
     private Requests() {}
 
-    /** Who asked: the uid at the other end of the socket (SO_PEERCRED), and why, in the operator's words or empty. */
+    /**
+     * The caller, identified by the socket's peer uid (SO_PEERCRED). {@code reason} is the text of --reason, or empty.
+     */
     public record Operator(int uid, String user, String reason) {}
 
     /**
-     * @param from the failed appliance; by default the holder
+     * @param from the failed appliance; by default the active one
      * @param plan the hash that the plan must have, if given
-     * @param override the written reason to go on against the dossier, the majority or a fence device, if given
-     * @param fence whether it is to be switched off though it shows life
+     * @param override the operator's reason for overriding the liveness report, the quorum or a fence device
+     * @param fence whether to power the appliance off even if it still responds
      * @param skip the resources to leave offline; see {@link sfo.protocol.model.ResourceNames}
      */
     public record Failover(
@@ -105,11 +107,11 @@ public final class Requests {
     }
 
     /**
-     * Who is to vote, and for how long a holder is to pass frames unconfirmed.
+     * Changes a group's witnesses or isolation lease.
      *
-     * @param lease what it becomes; empty if it stays
+     * @param lease the new setting; empty to keep the current one
      * @param more witnesses to add
-     * @param fewer witnesses that are to vote no more
+     * @param fewer witnesses to remove
      */
     public record TermsChange(
             String group,
@@ -141,11 +143,11 @@ public final class Requests {
             boolean dryRun) {}
 
     /**
-     * Who is to be a member: one more, one less, or one in the place of another.
+     * Adds, removes or replaces a member.
      *
-     * @param nics by slot, the new one's; where none is named, it is that of the member that it replaces, else of the home
-     * @param backing by volume, what is below the new one's replica; a file of its own where none is named
-     * @param override why those who are not heard need not know; see {@code sfo failover}
+     * @param nics the new member's NICs by slot; by default those of the replaced member, or else of the home
+     * @param backing the new member's backings by volume; the built-in mirror defaults to a file in the data directory
+     * @param override the operator's reason for proceeding without the unreachable voters
      * @param wipe whether existing data on a new backing may be erased
      */
     public record MembersChange(
@@ -182,7 +184,7 @@ public final class Requests {
             boolean guest,
             List<String> clients,
             Map<String, String> options) {
-        /** @throws sfo.protocol.model.Invalid if it breaks a rule of shares */
+        /** @throws sfo.protocol.model.Invalid if the share is not valid */
         public Share as(int id) {
             if (protocol == Share.Protocol.SMB) {
                 Names.smbPath(path);
@@ -213,7 +215,7 @@ public final class Requests {
      */
     public record NewUser(String group, String name, Optional<Long> uid, Map<String, Optional<Long>> groups) {}
 
-    /** What is empty stays as it is. */
+    /** Changes a share. Empty fields keep their current values. */
     public record ShareChange(
             String group,
             String name,
@@ -223,19 +225,19 @@ public final class Requests {
             Optional<List<String>> clients,
             Map<String, String> options) {}
 
-    /** A disk to add: a new file, or one that is there already and has that size. */
+    /** A LUN to add, on a new file or on an existing file of that size. */
     public record NewLun(String volume, long bytes) {}
 
-    /** Who may log in to a target; {@code secret} is a file of one line, which the agent reads and nobody else can. */
+    /** A target's CHAP credentials. {@code secret} is the path of a one-line file that only its owner can read. */
     public record Chap(String user, String secret) {}
 
-    /** A group is to join a domain, by a user who may do that; {@code password} is a file as that of {@link Chap}. */
+    /** Joins a group to a domain as {@code user}. {@code password} is the path of a file, as in {@link Chap}. */
     public record Join(String group, Domain domain, String user, String password) {}
 
     /**
-     * A target to add; the agent gives it its id, and each LUN its number and serial.
+     * A target to add. The agent assigns its id, and each LUN's number and serial.
      *
-     * @param iqn by default one made of the group's name and its own
+     * @param iqn by default derived from the names of the group and the target
      */
     public record NewTarget(
             String group,
@@ -245,7 +247,7 @@ public final class Requests {
             List<String> initiators,
             List<String> clients,
             Optional<Chap> chap) {
-        /** One that asks for no secret. */
+        /** Without CHAP. */
         public NewTarget(
                 String group,
                 String name,
@@ -257,7 +259,7 @@ public final class Requests {
         }
     }
 
-    /** What is empty stays as it is; {@code chap} may be none from now on. */
+    /** Changes a target. Empty fields keep their current values; an empty inner {@code chap} turns CHAP off. */
     public record TargetChange(
             String group,
             String name,
@@ -266,7 +268,7 @@ public final class Requests {
             List<NewLun> added,
             List<Integer> removed,
             Optional<Optional<Chap>> chap) {
-        /** It asks for the same secret as before. */
+        /** Keeps the CHAP credentials. */
         public TargetChange(
                 String group,
                 String name,
@@ -287,7 +289,7 @@ public final class Requests {
     /** An auto-service to add, enabled from then on. */
     public record NewService(String group, AutoService service) {}
 
-    /** @param backing per member, the file or device; what is missing lies in the agent's data folder */
+    /** @param backing the file or device of each member; by default a file in the agent's data directory */
     public record NewVolume(
             String group,
             String name,
@@ -298,13 +300,13 @@ public final class Requests {
             Map<String, String> backing) {}
 
     /**
-     * Volumes to add in one change: all of them or, if one can't be made, none.
+     * Volumes to add atomically: if one cannot be created, none is.
      *
-     * @param pattern that found them, which the group remembers; see {@link sfo.protocol.model.GroupDefinition#patterns}
+     * @param pattern the pattern that matched them; see {@link sfo.protocol.model.GroupDefinition#patterns}
      * @param wipe whether existing data on their backings may be erased
-     * @param keepData whether the one volume takes the data on the active appliance's backing, which is never wiped
+     * @param keepData whether the single volume keeps the data on the active appliance's backing, which is never wiped
      * @param dryRun whether only the checks are run
-     * @param managedDrbd whether the one volume gets a new DRBD resource; a size of 0 then means the smaller device
+     * @param managedDrbd whether the single volume gets a new DRBD resource; a size of 0 then means the smaller device
      */
     public record NewVolumes(
             String group,

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Optional;
 import sfo.protocol.model.IscsiTarget;
 
-/** iSCSI targets in the configuration of another server, and what becomes of them in a group. */
+/** iSCSI targets found in another server's configuration, and the result of importing them into a group. */
 public final class TargetImport {
     private TargetImport() {}
 

@@ -33,9 +33,9 @@ public final class Views {
         FAILED_OVER,
         UNDOING,
         NEEDS_ATTENTION,
-        /** known here, served by nobody this appliance can name, or waiting for confirmation after a boot */
+        /** This appliance is a standby, or waits for its claim to be confirmed after a boot. */
         STANDING_BY,
-        /** this appliance votes on its claims, and never serves it */
+        /** This appliance votes on the group's claims and never serves the group. */
         WITNESS
     }
 
@@ -72,9 +72,9 @@ public final class Views {
     }
 
     /**
-     * @param state of the membership view: {@code up}, {@code joining}, {@code unreachable}, {@code down}, {@code absent}
-     * @param lastSeen its last sign of life on any channel, as seen from here
-     * @param witness whether its agent only votes
+     * @param state {@code up}, {@code joining}, {@code unreachable}, {@code down} or {@code absent}
+     * @param lastSeen when this appliance last received a response from the member on any channel
+     * @param witness whether the member's agent only votes
      */
     public record MemberView(
             String appliance,
@@ -96,9 +96,9 @@ public final class Views {
     }
 
     /**
-     * @param servedHere whether this appliance serves it now
-     * @param waiting what a standing-by appliance waits for and how to end that; empty if nothing
-     * @param operation the open operation, if one is under way
+     * @param servedHere whether this appliance is serving the group
+     * @param waiting what this appliance waits for before it serves, and how to end the wait; or empty
+     * @param operation the running operation, if any
      */
     public record GroupView(
             GroupDefinition definition,
@@ -176,7 +176,7 @@ public final class Views {
                     moved);
         }
 
-        /** With the newest of {@code all} for each pair of members, as source and keeper. */
+        /** With the newest backup in {@code all} for each pair of a backed-up member and a storing member. */
         public GroupView withBackups(List<BackupView> all) {
             Map<List<String>, BackupView> newest = new LinkedHashMap<>();
             all.stream()
@@ -359,42 +359,42 @@ public final class Views {
             String hash,
             long estimatedMillis,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> fence) {
-        /** Of one that switches nobody off. */
+        /** For a plan without fencing. */
         public PlanView(Plan plan, String hash, long estimatedMillis) {
             this(plan, hash, estimatedMillis, Optional.empty());
         }
     }
 
-    /** A checkpoint: per step, what was true before it. */
+    /** The state of each step's resource before the operation. */
     public record CheckpointView(String saga, Instant made, Map<String, Map<String, String>> facts) {}
 
     public enum ServiceState {
         WAITING,
         RUNNING,
         DISABLED,
-        /** its destination is on an appliance that is not seen, or its time zone is not known here */
+        /** The destination appliance is unreachable, or this host does not know the service's time zone. */
         SUSPENDED,
-        /** it may run here once the group is served, and what is known of its runs was read */
+        /** Waits until the group is served and the service's history has been read. */
         RESUMING,
-        /** whoever holds the group runs it */
+        /** This appliance does not serve the group. Only the active appliance runs the service. */
         ELSEWHERE
     }
 
     /**
-     * @param next when it is due next, if it is waiting
-     * @param runs the last ones, newest first; not known elsewhere
+     * @param next the next scheduled run, if the service is waiting
+     * @param runs the latest runs, newest first; known only on the active appliance
      */
     public record ServiceView(
             String group, AutoService service, ServiceState state, Optional<Instant> next, List<ServiceRun> runs) {}
 
     /**
-     * What an appliance offers to a group that is being made: its NICs with addresses and use, and what it lacks.
+     * An appliance's NICs, plugins and storage, against which a group's definition is validated.
      *
      * @param witness whether its agent only votes
      * @param peers the appliances that its settings name; empty from older agents
-     * @param storage what its disks have, if that was asked for; empty from older agents
+     * @param storage its storage, if requested; empty from older agents
      * @param features the names of the {@link Feature}s that its agent supports
-     * @param findings its problems with the group that was asked about
+     * @param findings its problems with the group that the request named
      */
     public record SurveyView(
             String appliance,
@@ -439,7 +439,7 @@ public final class Views {
             return features.contains(feature.name());
         }
 
-        /** Of one that tells nothing of its disks. */
+        /** A survey without storage. */
         public SurveyView(
                 String appliance, List<NicView> nics, List<PluginView> plugins, boolean witness, List<String> peers) {
             this(appliance, nics, plugins, witness, peers, List.of());
@@ -453,47 +453,47 @@ public final class Views {
             return new SurveyView(appliance, nics, plugins, witness, peers, storage, features, found);
         }
 
-        /** Of one that could serve. */
+        /** The survey of an appliance that is not a witness and lists no peers. */
         public SurveyView(String appliance, List<NicView> nics, List<PluginView> plugins) {
             this(appliance, nics, plugins, false, List.of());
         }
     }
 
     /**
-     * What one kind of storage has on an appliance.
+     * The storage of one kind that was discovered on an appliance.
      *
-     * @param kind what its names begin with: {@code drbd:}, {@code btrfs:}, {@link #POOL} or {@link #MIRROR}
-     * @param trouble why nothing can be told of it, with what mends that; empty if all is told
+     * @param kind the prefix of its names: {@code drbd:}, {@code btrfs:}, {@link #POOL} or {@link #MIRROR}
+     * @param trouble why the discovery failed, with the remedy; empty on success
      */
     public record StorageView(String kind, List<FoundView> found, String trouble) {
-        /** Begins the name of a ZFS pool that is imported. */
+        /** The prefix of an imported ZFS pool's name. */
         public static final String POOL = "zpool:";
-        /** Begins the name of one of our own mirrors: {@code GROUP/VOLUME} follows. */
+        /** The prefix of a built-in mirror's name, followed by {@code GROUP/VOLUME}. */
         public static final String MIRROR = "mirror:";
     }
 
     /**
-     * Something that travels with a group, or could.
+     * Discovered storage that is a group's volume, or could become one.
      *
-     * @param name as a volume's backing has it, such as {@code drbd:web-1} or {@code btrfs:/srv/pool/home}
-     * @param bytes 0 if it has no size of its own, or does not tell
-     * @param fileSystem empty if it has none, or does not tell
-     * @param state for people
-     * @param against why it can't be made a volume as it is, with what mends that; empty if it can
+     * @param name in the form of a backing, such as {@code drbd:web-1} or {@code btrfs:/srv/pool/home}
+     * @param bytes 0 if the size is unknown or not fixed
+     * @param fileSystem empty if there is none, or it is unknown
+     * @param state a description for the operator
+     * @param against why it cannot become a volume, with the remedy; empty if it can
      */
     public record FoundView(String name, long bytes, String fileSystem, String state, String against) {}
 
     /**
-     * How a group stands to something that was found.
+     * Whether discovered storage belongs to a group, or can be added to it.
      *
-     * @param volume {@code GROUP/VOLUME} as which it travels; empty if it does not
-     * @param take the command that takes it along; empty if it travels, or can't
-     * @param against why it can't, with what mends that
-     * @param lacking members of the group that do not have it, and would have to
+     * @param volume its name as {@code GROUP/VOLUME}; empty if it is not a volume
+     * @param take the command that adds it; empty if it is already a volume or cannot be added
+     * @param against why it cannot be added, with the remedy
+     * @param lacking the members on which it is missing
      */
     public record TravelView(FoundView found, String volume, String take, String against, List<String> lacking) {}
 
-    /** @param unknown of each kind that could not be looked at, why */
+    /** @param unknown an error for each kind of storage that could not be inspected */
     public record DiscoveryView(List<TravelView> found, List<String> unknown) {}
 
     /**
@@ -518,7 +518,7 @@ public final class Views {
         }
     }
 
-    /** An adapter: what it makes, the version found, what it lacks here (with how to get it). */
+    /** A plugin with its installed version. {@code lacks} lists the missing prerequisites and how to install them. */
     public record PluginView(String name, String family, String version, boolean usable, List<String> lacks) {
         public PluginView in(String found) {
             return new PluginView(name, family, found, usable, lacks);

@@ -1,4 +1,4 @@
-/** The control socket: frames, what is shown to operators, exit codes, and the plain client that sends words and prints what comes back. */
+/** The control socket's frames, requests, results and exit codes, and the {@code sfo} client. */
 @NullMarked
 package sfo.protocol.control;
 

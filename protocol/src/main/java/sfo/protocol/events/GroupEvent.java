@@ -9,7 +9,7 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.ReplicaRecord;
 
-/** What one appliance remembers of one group. */
+/** The journal events from which an appliance rebuilds its state of one group. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "event")
 @JsonSubTypes({
     @JsonSubTypes.Type(value = GroupEvent.Defined.class, name = "group-defined"),
@@ -41,7 +41,7 @@ public sealed interface GroupEvent extends StoredEvent {
     /** A newer definition. */
     record Defined(long ordinal, GroupDefinition definition, Instant at) implements GroupEvent {}
 
-    /** A claim that is now the highest known here: our own, acknowledged to a peer, or heard of. */
+    /** A new highest claim: made by this appliance, acknowledged to a peer, or learned from one. */
     record ClaimKnown(long ordinal, Claim claim, String why, Instant at) implements GroupEvent {}
 
     /** Another claim of the same generation: only an operator resolves it. */
@@ -50,36 +50,41 @@ public sealed interface GroupEvent extends StoredEvent {
     /** A saga has made this appliance serve the group under the known claim, in this boot. */
     record Serving(long ordinal, String saga, String boot, Instant at) implements GroupEvent {}
 
-    /** Nothing of the group is served here any more. */
+    /** This appliance has stopped all of the group's resources. */
     record Released(long ordinal, String why, Instant at) implements GroupEvent {}
 
-    /** @param from whom the claim is given back to if nothing comes of it; empty if it is nobody else's */
+    /** @param from the appliance to which the claim returns if the operation fails; empty if there is no other owner */
     record OperationOpened(long ordinal, String saga, Optional<String> from, Instant at) implements GroupEvent {}
 
-    /** The saga that serves is on its way back: an undo, or a release. */
+    /** The saga that serves the group has begun to revert its steps, for an undo or a release. */
     record OperationReopened(long ordinal, String saga, String why, Instant at) implements GroupEvent {}
 
     record OperationEnded(long ordinal, String saga, String outcome, Instant at) implements GroupEvent {}
 
-    /** Nothing was heard of a member for a while: when it was heard last tells whether a lost replica may be behind. */
+    /**
+     * A member stopped responding. The time of its last response decides whether a disconnected replica may be behind.
+     */
     record FellSilent(long ordinal, String appliance, Instant lastSign) implements GroupEvent {}
 
-    /** A silent member, or one whose mirror was lost, was looked at on every channel: whether it was dead {@code at} then. */
+    /** The result of probing every channel of a member that is silent, or whose mirror link was lost. */
     record LookedAt(long ordinal, String appliance, boolean dead, Instant at) implements GroupEvent {}
 
-    /** This appliance may have forgotten what it acknowledged: it votes for no claim, and confirms none, until it caught up. */
+    /**
+     * This appliance may have lost claims that it acknowledged. It neither votes for nor confirms a claim until {@link
+     * CaughtUp}.
+     */
     record Abstained(long ordinal, String why, Instant at) implements GroupEvent {}
 
-    /** It knows again what all others know, or an operator said so. */
+    /** This appliance votes again, because it has heard from all others or an operator has resolved the group. */
     record CaughtUp(long ordinal, String why, Instant at) implements GroupEvent {}
 
     /** The owner of this claim passes frames only while a majority confirms it. {@link Claim#NONE} records an override of that. */
     record Leased(long ordinal, Claim claim, Instant at) implements GroupEvent {}
 
-    /** The claim, or the definition, before it was made against the evidence or without a majority, for the reason that an operator wrote. */
+    /** An operator forced the preceding claim or definition, despite the liveness report or without a majority. */
     record Overridden(long ordinal, String reason, Instant at) implements GroupEvent {}
 
-    /** An operator has seen to what came of that. */
+    /** An operator has acknowledged the override. */
     record OverrideSeen(long ordinal, String why, Instant at) implements GroupEvent {}
 
     /** Whether a volume is to be mirrored while this appliance serves it. */

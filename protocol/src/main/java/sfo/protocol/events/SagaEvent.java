@@ -15,7 +15,7 @@ import sfo.protocol.model.Target;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Plan;
 
-/** What a saga did and is about to do. */
+/** The write-ahead log of a saga: its intents and their outcomes. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "event")
 @JsonSubTypes({
     @JsonSubTypes.Type(value = SagaEvent.Opened.class, name = "saga-opened"),
@@ -42,15 +42,15 @@ public sealed interface SagaEvent extends StoredEvent {
         /** the first start of a group on its home */
         START,
         FAILOVER,
-        /** served again after a reboot of the holder, or after a hand-over that failed */
+        /** A restart after the active appliance has rebooted, or after a failed handover. */
         RESUME,
         /** on the destination of an undo or a move, by the active appliance's permit */
         HAND_OVER
     }
 
     /**
-     * @param boot the boot identity in which the plan began: another one means that the host forgot everything
-     * @param user who commanded it (user name and uid), or the agent itself
+     * @param boot the boot identity when the plan began; if it changes, the host has lost the applied state
+     * @param user the operator's name and uid, or the agent itself
      */
     record Opened(
             long ordinal,
@@ -65,7 +65,7 @@ public sealed interface SagaEvent extends StoredEvent {
             Instant at)
             implements SagaEvent {}
 
-    /** By step id, what was true before anything was touched. */
+    /** The state of each resource before any change, by step id. */
     record Checkpointed(long ordinal, Map<String, Facts> before, Instant at) implements SagaEvent {}
 
     /** The step's resource will be applied; its inverse is: revert that resource to {@code before}. */
@@ -75,7 +75,7 @@ public sealed interface SagaEvent extends StoredEvent {
 
     record StepFailed(long ordinal, String step, String why, long millis, Instant at) implements SagaEvent {}
 
-    /** From here on inverses are replayed, last first. */
+    /** The saga begins to revert its steps, last first. */
     record TurnedBack(long ordinal, String why, Instant at) implements SagaEvent {}
 
     record InverseIntended(long ordinal, String step, Instant at) implements SagaEvent {}
@@ -129,23 +129,26 @@ public sealed interface SagaEvent extends StoredEvent {
         }
     }
 
-    /** The permit that is about to be sent: from here on only its answer, or proof, tells who serves. */
+    /**
+     * A permit is about to be sent. From now on, the receiver may be serving until its answer or a proof shows
+     * otherwise.
+     */
     record Permitted(long ordinal, Claim claim, List<Target> targets, long validMillis, Instant at)
             implements SagaEvent {}
 
     record HandOverEnded(long ordinal, boolean opened, String why, Instant at) implements SagaEvent {}
 
-    /** Some of it could not be taken down, and nobody was offered the group: from here on the plan is carried out again. */
+    /** A resource could not be stopped, and no permit was offered. The saga applies its plan again. */
     record UndoGivenUp(long ordinal, String why, Instant at) implements SagaEvent {}
 
     /**
-     * What is served will be changed to {@code plan} (a share or volume came or went).
+     * The served resources are about to change to {@code plan}, for example because a share was added.
      *
-     * @param before of the steps that the plan so far does not have
+     * @param before the prior state of the resources that the previous plan did not have
      */
     record AdjustIntended(long ordinal, Plan plan, Map<String, Facts> before, Instant at) implements SagaEvent {}
 
-    /** The adjusted plan holds, or the one before it holds again. */
+    /** The adjusted plan is in effect if {@code done}; otherwise the previous plan has been restored. */
     record AdjustEnded(long ordinal, boolean done, String why, Instant at) implements SagaEvent {}
 
     /** Stands for the events from {@code first} to {@code ordinal}, which later ones made obsolete. */
@@ -154,9 +157,9 @@ public sealed interface SagaEvent extends StoredEvent {
     record Ended(long ordinal, Outcome outcome, List<String> openItems, Instant at) implements SagaEvent {}
 
     enum Outcome {
-        /** the plan holds: this appliance serves */
+        /** The plan is applied, and this appliance serves the group. */
         DONE,
-        /** the host equals the checkpoint */
+        /** The host has been restored to the checkpoint. */
         UNDONE,
         NEEDS_ATTENTION
     }

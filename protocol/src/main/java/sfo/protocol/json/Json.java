@@ -13,8 +13,8 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The mapper of everything that is stored, hashed or shown: one form for one value (properties in alphabetical order,
- * times as ISO-8601), unknown properties of newer agents ignored.
+ * The mapper for all JSON that is stored, hashed or printed. Its output is canonical: properties are sorted, and times
+ * are ISO-8601. It ignores unknown properties, which newer agents may send.
  */
 public final class Json {
     public static final JsonMapper MAPPER = JsonMapper.builder()

@@ -11,18 +11,18 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Something that whoever holds a group does with one of its volumes, by a schedule.
+ * A scheduled job that the active appliance runs on one of the group's volumes.
  *
  * @param name unique within the group
  * @param schedule a cron expression of five fields
- * @param zone the time zone that the schedule is meant in, such as {@code Europe/Berlin} or {@code UTC}; not every appliance
- *     need know it: a new one of an older Java may not
- * @param retention of a snap: which snapshots stay; of a sync by streams: which stay at the destination, by default the last
- * @param path of a sync and a tier: the folder, relative to the volume's root, that it is about; empty for all of it
- * @param destination of a sync and a tier, as {@link Destination} has it; empty for other kinds
- * @param deletes of a sync: whether what is gone here goes at the destination, too
- * @param selection of a tier: which files
- * @param since when it was made or enabled last: what was due before that is not missed
+ * @param zone the schedule's time zone, such as {@code Europe/Berlin}; a member with an older Java may not know it
+ * @param retention the snapshots to keep: on the volume for a snap, or at the destination for a sync by streams, where
+ *     the default is the newest only
+ * @param path for a sync or tier, the source directory relative to the volume's root; empty for the whole volume
+ * @param destination for a sync or tier, a {@link Destination}; empty for other kinds
+ * @param deletes whether a sync also deletes files at the destination
+ * @param selection the files that a tier moves
+ * @param since when the service was created or last enabled; runs that were due earlier do not count as missed
  */
 public record AutoService(
         String name,
@@ -37,32 +37,32 @@ public record AutoService(
         Selection selection,
         boolean enabled,
         Instant since) {
-    /** Part of a snapshot's name, which sorts by it. */
+    /** The timestamp in a snapshot's name. It sorts chronologically. */
     private static final DateTimeFormatter STAMP =
             DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HHmmss.SSS'Z'").withZone(ZoneOffset.UTC);
 
-    /** By this name surveys say what syncs and tiers lack; a failover is not refused for it. */
+    /** The plugin name for the tools of syncs and tiers. Their absence does not block a failover. */
     public static final String COPYING = "auto-sync, auto-tier";
 
-    /** What lies there is not the users': secrets, snapshots, disks of initiators. */
+    /** The directories that hold secrets, snapshots and LUNs instead of users' files. */
     private static final List<String> RESERVED = List.of(".sfo", ".snapshots", "luns");
 
     public enum Kind {
-        /** read-only snapshots, on the volume itself */
+        /** Takes read-only snapshots of the volume. */
         SNAP,
-        /** all that is on the volume is read, and compared with its checksums */
+        /** Reads the whole volume and verifies its checksums. */
         SCRUB,
-        /** a copy elsewhere is made equal to it */
+        /** Updates a copy at the destination. */
         SYNC,
-        /** files that fit move elsewhere */
+        /** Moves the selected files to the destination. */
         TIER
     }
 
     /**
-     * A snapshot goes when either limit says so; the newest stays.
+     * A snapshot is deleted when it exceeds either limit. The newest is always kept.
      *
-     * @param count at most so many; 0 for no such limit
-     * @param days none older than that; 0 for no such limit
+     * @param count the maximum number; 0 for no limit
+     * @param days the maximum age; 0 for no limit
      */
     public record Retention(int count, int days) {
         public static final Retention NONE = new Retention(0, 0);
@@ -74,12 +74,12 @@ public record AutoService(
     }
 
     /**
-     * A file fits if it meets all of these.
+     * Selects the files that meet all three conditions.
      *
-     * @param pattern {@code *} and {@code ?} stand for any characters and for one; with a {@code /} it is about the path from
-     *     the service's folder, else about the name alone; empty for every file
-     * @param days not written to for so long
-     * @param bytes at least so large
+     * @param pattern a glob with {@code *} and {@code ?}; empty for every file. If it contains {@code /}, it matches
+     *     the path below the service's directory, otherwise the file name
+     * @param days the minimum time since the last write
+     * @param bytes the minimum size
      */
     public record Selection(String pattern, int days, long bytes) {
         public static final Selection NONE = new Selection("", 0, 0);
@@ -152,7 +152,7 @@ public record AutoService(
         }
     }
 
-    /** The same, from {@code at} on. */
+    /** A copy that is enabled or disabled as of {@code at}. */
     public AutoService enabled(boolean is, Instant at) {
         return new AutoService(
                 name, kind, volume, schedule, zone, retention, path, destination, deletes, selection, is, at);
@@ -164,7 +164,7 @@ public record AutoService(
         }
     }
 
-    /** The name of the snapshot that it takes then. */
+    /** The name of this service's snapshot for that time. */
     public String snapshotAt(Instant at) {
         return snapshotPrefix() + STAMP.format(at);
     }
@@ -174,7 +174,9 @@ public record AutoService(
         return (kind == Kind.SNAP ? name.replace("-20", ".20") : name) + "-";
     }
 
-    /** When it took the snapshot of that name; empty if another one did, whose name may begin as its own does. */
+    /**
+     * The time in a snapshot's name; empty if the snapshot belongs to another service, even one with a similar name.
+     */
     public Optional<Instant> took(String snapshot) {
         String prefix = snapshot.startsWith(snapshotPrefix()) ? snapshotPrefix() : name + "-";
         try {

@@ -11,8 +11,8 @@ public final class AutomaticMac {
     private AutomaticMac() {}
 
     /**
-     * Locally administered ({@code 02:...}), the same whenever and wherever it is asked for. The members count too: two
-     * pairs on one wire may both call their group "files".
+     * A deterministic, locally administered address ({@code 02:...}). It also depends on the members, because two pairs
+     * on one network may use the same group name.
      */
     public static Mac of(String group, String slot, List<String> members) {
         String seed = group + "/" + slot + "/"

@@ -3,11 +3,11 @@ package sfo.protocol.model;
 import java.util.Comparator;
 
 /**
- * Names one config backup.
+ * Identifies a config backup.
  *
- * @param appliance whose configuration it is
- * @param epoch its lineage: an appliance that lost its disk begins a new one with a higher epoch
- * @param sequence grows by one with each backup of a lineage
+ * @param appliance the appliance that was backed up
+ * @param epoch the series of backups; an appliance that has lost its disk starts a higher one
+ * @param sequence increases by one with each backup in an epoch
  */
 public record BackupRef(String appliance, long epoch, long sequence) implements Comparable<BackupRef> {
     private static final Comparator<BackupRef> ORDER = Comparator.comparing(BackupRef::appliance)
@@ -24,7 +24,7 @@ public record BackupRef(String appliance, long epoch, long sequence) implements 
         }
     }
 
-    /** Of one appliance, the later one is the greater one. */
+    /** Orders the backups of one appliance from oldest to newest. */
     @Override
     public int compareTo(BackupRef other) {
         return ORDER.compare(this, other);

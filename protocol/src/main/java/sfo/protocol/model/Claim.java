@@ -5,12 +5,12 @@ import java.util.Comparator;
 import java.util.Objects;
 
 /**
- * Who holds a group: an ordered ballot. The generation grows with every claim; the highest is right. Two of the same
- * generation are ordered too, by the appliance's name, then the id, but no agent acts on that: see {@link #conflictsWith}.
+ * Records which appliance owns a group. Each new claim has a higher generation, and the highest wins. Claims of equal
+ * generation sort by appliance and id, but agents never choose between them; see {@link #conflictsWith}.
  *
- * @param generation 0 for "nobody ever claimed", else 1 and up
- * @param appliance the holder's name
- * @param id unique to the act of claiming
+ * @param generation 0 if the group was never claimed
+ * @param appliance the owner's name
+ * @param id unique to this claim
  */
 public record Claim(long generation, String appliance, String id) implements Comparable<Claim> {
     public static final Claim NONE = new Claim(0, "", "");
@@ -26,7 +26,7 @@ public record Claim(long generation, String appliance, String id) implements Com
         Objects.requireNonNull(id, "id");
     }
 
-    /** One that names another appliance than its maker: the one that held the group before. */
+    /** A claim with which an appliance returns the group to its previous owner. */
     public static Claim givenBack(long generation, String to, String id) {
         return new Claim(generation, to, BACK + id);
     }
@@ -51,12 +51,12 @@ public record Claim(long generation, String appliance, String id) implements Com
         return ORDER.compare(this, other);
     }
 
-    /** Two claims of one generation that are not the same one: never resolved by agents. */
+    /** Whether the claims differ but have the same generation. Only an operator can resolve that. */
     public boolean conflictsWith(Claim other) {
         return generation == other.generation && !equals(other);
     }
 
-    /** Of a higher generation: the only claims that replace others. */
+    /** Whether this claim has a higher generation, which it needs to replace the other. */
     public boolean outranks(Claim other) {
         return generation > other.generation;
     }
@@ -66,7 +66,7 @@ public record Claim(long generation, String appliance, String id) implements Com
         return generation == 0;
     }
 
-    /** Generation, appliance and the id's first eight characters, for names on the wire and for people. */
+    /** The generation, appliance and first eight characters of the id, for export names and messages. */
     @JsonIgnore
     public String tag() {
         return generation + "-" + appliance + "-" + id.substring(0, Math.min(8, id.length()));

@@ -1,8 +1,8 @@
 package sfo.protocol.model;
 
 /**
- * A config backup as it is stored and sent. Header and payload are texts, kept to the letter, because the signature
- * covers letters: an agent that knows fewer fields must not rewrite them.
+ * A config backup as it is stored and sent. The header and payload remain unparsed strings: an older agent would drop
+ * unknown fields when it rewrote them, and break the signature.
  *
  * @param header a {@link BackupHeader} as JSON
  * @param signature SHA256withRSA over the header's UTF-8, in base64
@@ -10,10 +10,10 @@ package sfo.protocol.model;
  * @param payload an {@link Inventory} as JSON, in one line
  */
 public record ConfigBackup(String header, String signature, String certificate, String payload) {
-    /** What this agent writes, and the highest that it reads. */
+    /** The format version that this agent writes, and the highest that it reads. */
     public static final int FORMAT = 1;
-    /** The inventory's. */
+    /** The schema version of the {@link Inventory}. */
     public static final int SCHEMA = 1;
-    /** A configuration is small texts; more is a mistake, and would not be read back. */
+    /** The size limit for writing and reading. A real configuration is much smaller. */
     public static final int MAX_BYTES = 16 << 20;
 }

@@ -6,13 +6,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Where a sync or a tier copies to. By rsync: a folder of whichever appliance holds the group, one reached by ssh, or a
- * module of an rsync daemon. By the file system's own streams: a dataset of another pool, or a folder of another btrfs, of
- * the holder's own or reached by ssh.
+ * The destination of a sync or tier. For rsync, it is a directory or a module of an rsync daemon. For send streams, it
+ * is a ZFS dataset or a btrfs directory. Directories and datasets are on the active appliance or reached by ssh.
  *
- * @param text as the tool takes it: rsync, without a slash at its end; a dataset; a folder
- * @param login what ssh is told, {@code USER@HOST} or {@code HOST}; empty where it is not asked
- * @param host where it is; empty if it is on the holder itself
+ * @param text the argument for the tool, without a trailing slash
+ * @param login {@code USER@HOST} or {@code HOST} for ssh; empty if ssh is not used
+ * @param host empty for the active appliance
  */
 public record Destination(Kind kind, String text, Optional<String> login, Optional<String> host) {
     public enum Kind {
@@ -33,7 +32,7 @@ public record Destination(Kind kind, String text, Optional<String> login, Option
     private static final Pattern ZFS = Pattern.compile("zfs://(" + HOST + ")?/(?<text>" + DATASET + ")");
     private static final Pattern BTRFS = Pattern.compile("btrfs://(" + HOST + ")?(?<text>/(?!/)" + PATH + ")");
 
-    /** @throws Invalid unless it is one of these; a password has no place in it */
+    /** @throws Invalid if the text has none of the supported forms, or contains a password */
     public static Destination parse(String given) {
         String text = given.length() > 1 && given.endsWith("/") ? given.substring(0, given.length() - 1) : given;
         if (!List.of(text.split("/")).contains("..")) {
@@ -75,7 +74,7 @@ public record Destination(Kind kind, String text, Optional<String> login, Option
         return new Destination(kind, text, host.map(h -> user + h), host);
     }
 
-    /** Whether it gets snapshots as the file system's own streams. */
+    /** Whether the destination receives ZFS or btrfs send streams. */
     public boolean isStream() {
         return kind == Kind.ZFS || kind == Kind.BTRFS;
     }

@@ -4,14 +4,15 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The Active Directory of which a group's SMB server is a member. Its machine account is no part of this: that lies on the volume.
+ * The Active Directory domain of a group's SMB server. The machine account is stored on the volume, not here.
  *
- * @param realm as Kerberos has it, such as {@code CORP.EXAMPLE.COM}
- * @param workgroup its short name, which stands before those of its users, such as {@code CORP}
- * @param nameServers addresses of those that know its controllers, as the group host reaches them; resolv.conf(5) takes three
+ * @param realm the Kerberos realm, such as {@code CORP.EXAMPLE.COM}
+ * @param workgroup the short domain name that prefixes user names, such as {@code CORP}
+ * @param nameServers the domain's DNS servers, as reached from the group's network namespace; resolv.conf(5) allows
+ *     three
  */
 public record Domain(String realm, String workgroup, List<String> nameServers) {
-    /** By this name surveys say what a member of one lacks. */
+    /** The plugin name under which surveys report the prerequisites of a domain member. */
     public static final String PLUGIN = "DomainMember";
 
     public Domain {

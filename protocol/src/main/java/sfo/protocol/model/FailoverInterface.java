@@ -6,12 +6,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A slot of a group: what its interface is on whichever member holds the group.
+ * A network interface that moves with its group.
  *
- * @param slot {@code fo0} or {@code fo1}; also the interface's name inside the group host
+ * @param slot {@code fo0} or {@code fo1}; also the device name in the group's network namespace
  * @param addresses one or more, IPv4 and IPv6
- * @param gateways at most one of each family; proves the wire at open, and is the default route
- * @param nics per member (by appliance name), the NIC that it goes on
+ * @param gateways at most one per address family; used as the default route, and to test the link before opening
+ * @param nics the NIC to use, by member
  */
 public record FailoverInterface(
         String slot,
@@ -20,14 +20,14 @@ public record FailoverInterface(
         List<InetAddress> gateways,
         List<Route> routes,
         Map<String, Nic> nics) {
-    /** The same, of these members only. */
+    /** A copy with only these members' NICs. */
     FailoverInterface of(List<String> members) {
         Map<String, Nic> kept = new HashMap<>(nics);
         kept.keySet().retainAll(members);
         return on(kept);
     }
 
-    /** The same, on these NICs. */
+    /** A copy with other NICs. */
     public FailoverInterface on(Map<String, Nic> others) {
         return new FailoverInterface(slot, addresses, mac, gateways, routes, Map.copyOf(others));
     }

@@ -13,23 +13,24 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * What a group is and what travels with it. Only the holder changes it.
+ * A group's members, settings and resources. Only the active appliance changes it.
  *
- * @param version the higher, the newer: each change makes it higher, and what the holder of a claim makes is newer than
- *     whatever was made under lower ones, see {@link #under}. Two of one version are equal
- * @param home the appliance that it belongs to when all is well
- * @param members appliance names, two or more, in the order given at creation
- * @param witnesses appliances that vote on its claims and never serve it
- * @param former while these are being changed, what was agreed before, see {@link #agreed}: until that ends both hold
- * @param patterns of what is to travel, such as {@code drbd:web-*}: a shell's, of {@link Volume#common} backings. Only what is
- *     among its volumes does travel
- * @param byKernel what the kernel of whoever holds it serves, in place of a program of the group's own; the same on every
- *     appliance, because clients know files again by what one server calls them
- * @param domain of which its SMB server is a member
+ * @param version increases with each change, and with each claim; see {@link #under}. Definitions of the same version
+ *     are equal
+ * @param home the member that normally serves the group
+ * @param members two or more appliance names, in the order given at creation
+ * @param witnesses appliances that vote on claims and never serve the group
+ * @param former the previous quorum settings, which also apply until their change is complete; see {@link #agreed}
+ * @param patterns globs over {@link Volume#common} backings, such as {@code drbd:web-*}. A match fails over only after
+ *     it has been added to the volumes
+ * @param byKernel the protocols that a kernel server serves. All members use the same server, because file handles are
+ *     specific to it
+ * @param domain the domain that the SMB server has joined
  * @param maintenance the members that are in maintenance, sorted; no move or undo goes to them
  * @param users the users that the group manages, sorted by name
  * @param retiredExportId the highest ID of an NFS export that was removed; 0 if there is none
- * @param replicas the active appliance and its standby, in a group that has or had spares, and empty in any other; see {@link #replicaHolders}
+ * @param replicas the active appliance and its standby, in a group that has or had spares, and empty in any other; see
+ *     {@link #replicaHolders}
  * @param units the user's own systemd units, in the order in which they start
  * @param servers empty for the defaults; see {@link #serverSettings}
  */
@@ -80,7 +81,7 @@ public record GroupDefinition(
         List<String> units,
 
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ServerSettings> servers) {
-    /** More changes than anybody makes under one claim. */
+    /** The range of version numbers reserved for each claim generation. */
     private static final long CHANGES = 1_000_000;
 
     public GroupDefinition {
@@ -225,7 +226,7 @@ public record GroupDefinition(
         return volumes.stream().filter(v -> v.name().equals(volumeName)).findFirst();
     }
 
-    /** One of its volumes that is on a disk which every member reaches: then who is silent is not known to be harmless. */
+    /** A volume on a shared disk, if there is one. A silent member may still be writing to such a disk. */
     public Optional<Volume> sharedVolume() {
         return volumes.stream().filter(volume -> !volume.kind().hasReplica()).findFirst();
     }
@@ -269,47 +270,47 @@ public record GroupDefinition(
         return new Terms(home, members, witnesses, lease);
     }
 
-    /** What is agreed now: one, or both while the former still holds. */
+    /** The quorum settings in force: the current ones, preceded by the former ones during a change. */
     public List<Terms> agreed() {
         return former.map(f -> List.of(f.or(home, members), terms())).orElseGet(() -> List.of(terms()));
     }
 
-    /** For each of what is {@link #agreed}, the members and the witnesses: of each a majority decides. */
+    /** The voters of each entry of {@link #agreed}. A decision needs a majority of every set. */
     public List<Set<String>> electorates() {
         return agreed().stream().map(Terms::voters).toList();
     }
 
-    /** Whether that one is among the {@link #voters}; asked at every word that comes in. */
+    /** A fast membership test for {@link #voters}, because it runs for every incoming message. */
     public boolean hasVoter(String appliance) {
         return terms().hasVoter(appliance)
                 || former.filter(terms -> terms.hasVoter(appliance)).isPresent();
     }
 
-    /** Members and witnesses, of former terms too: who is told what the group is. */
+    /** The current and former members and witnesses. All of them receive the definition. */
     public Set<String> voters() {
         Set<String> all = new TreeSet<>();
         electorates().forEach(all::addAll);
         return all;
     }
 
-    /** Whether the holder's interfaces have the lease's gate: it is made, and taken away, as the former terms end. */
+    /** Whether the failover interfaces enforce a lease. During a change, the former quorum settings decide. */
     public boolean gated() {
         return agreed().get(0).lease().isPresent();
     }
 
-    /** The same, made under a claim of this generation: newer than what was made under lower ones, known here or not. */
+    /** This definition with a version above any that a claim of a lower generation can have produced. */
     public GroupDefinition under(long generation) {
         long least = generation * CHANGES + 1;
         return version >= least ? this : above(least - 1);
     }
 
-    /** Of the claim under which it was made. */
+    /** The generation of the claim under which this version was made. */
     @JsonIgnore
     public long generation() {
         return version / CHANGES;
     }
 
-    /** The same, and newer than that version. */
+    /** A copy whose version is {@code other + 1}. */
     public GroupDefinition above(long other) {
         return with(
                 other + 1, terms(), former, interfaces, volumes, shares, targets, services, patterns, byKernel, domain);
@@ -553,7 +554,7 @@ public record GroupDefinition(
         return services.stream().filter(s -> s.name().equals(serviceName)).findFirst();
     }
 
-    /** On these terms alone; what it says of appliances that are none of its members is gone. */
+    /** A copy with only these quorum settings, and without the NICs and backings of former members. */
     public GroupDefinition on(Terms chosen) {
         Terms terms = chosen.or(home, members);
         return with(
@@ -570,7 +571,10 @@ public record GroupDefinition(
                 domain);
     }
 
-    /** On its way to these terms: both hold until {@link #settled}. Back to the former ones is no way at all. */
+    /**
+     * Begins a change of the quorum settings; old and new both apply until {@link #settled}. A return to the former
+     * settings takes effect at once.
+     */
     public GroupDefinition towards(Terms wanted) {
         Terms before = agreed().get(0);
         Terms terms = wanted.or(home, members);
@@ -590,7 +594,7 @@ public record GroupDefinition(
                         domain);
     }
 
-    /** The former terms hold no more. */
+    /** Completes a change of the quorum settings by dropping the former ones. */
     public GroupDefinition settled() {
         return on(terms()).above(version);
     }

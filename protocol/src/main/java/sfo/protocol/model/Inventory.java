@@ -4,10 +4,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What an appliance has that another one may have to take over.
+ * The payload of a config backup: the configuration that a peer needs to take over from this appliance.
  *
- * @param claims by group name, the claim under which this appliance holds the group
- * @param files by name, small texts that an adapter needs elsewhere
+ * @param claims this appliance's claims, by group name
+ * @param files small text files that adapters need on the peer, by name
  */
 public record Inventory(
         String appliance, List<GroupDefinition> groups, Map<String, Claim> claims, Map<String, String> files) {}

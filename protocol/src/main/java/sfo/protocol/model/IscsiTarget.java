@@ -8,16 +8,15 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Disks that initiators reach by one name. Who may log in: those that {@code initiators} names, or those that come from
- * {@code clients}, or everyone if both are empty. Not both at once: servers let in whoever fits either, or want both, by
- * their version.
+ * An iSCSI target. Either {@code initiators} or {@code clients} restricts logins; if both are empty, anyone can log in.
+ * They cannot be combined, because some server versions require a match in both lists and others in either.
  *
- * @param name for operators, unique within the group
- * @param iqn for initiators, unique within the group
- * @param id stable, unique within the group: what the server calls it by
- * @param initiators their names (IQN, EUI or NAA)
+ * @param name the name in commands, unique within the group
+ * @param iqn the name for initiators, unique within the group
+ * @param id the server's target ID; stable, and unique within the group
+ * @param initiators initiator names (IQN, EUI or NAA)
  * @param clients addresses or networks
- * @param chapUser by which initiators log in, unique within the group; its secret lies on the volumes of the disks alone
+ * @param chapUser unique within the group; the secret is stored only on the LUNs' volumes
  */
 public record IscsiTarget(
         String name,
@@ -27,19 +26,19 @@ public record IscsiTarget(
         List<String> initiators,
         List<String> clients,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> chapUser) {
-    /** One that asks for no secret. */
+    /** Without CHAP. */
     public IscsiTarget(String name, String iqn, int id, List<Lun> luns, List<String> initiators, List<String> clients) {
         this(name, iqn, id, luns, initiators, clients, Optional.empty());
     }
 
-    /** Also a file's name. */
+    /** A CHAP user name must also be safe as a file name. */
     private static final Pattern USER = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._:@-]{0,199}");
 
     private static final int LONGEST = 223;
     private static final Pattern IQN =
             Pattern.compile("iqn\\.\\d{4}-(0[1-9]|1[0-2])\\.[a-z0-9]([a-z0-9.-]*[a-z0-9])?(:[a-z0-9.:-]+)?");
     private static final Pattern OTHER = Pattern.compile("eui\\.[0-9A-Fa-f]{16}|naa\\.([0-9A-Fa-f]{16}){1,2}");
-    /** A domain that is nobody's for good, with the month since when that is so. */
+    /** The IQN naming authority: the reserved domain .internal, and the month of its reservation. */
     private static final String AUTHORITY = "iqn.2024-07.internal.simple-failover";
 
     public IscsiTarget {
@@ -74,7 +73,7 @@ public record IscsiTarget(
         return text;
     }
 
-    /** The same on each appliance; a name may have an underscore, which no IQN has. */
+    /** The default IQN. Underscores are replaced, because an IQN cannot contain them. */
     public static String iqn(String group, String name) {
         return AUTHORITY + ":" + (group + ":" + name).replace('_', '-');
     }

@@ -2,14 +2,14 @@ package sfo.protocol.model;
 
 import java.util.Locale;
 
-/** A server of the kernel's, which may serve a group in the place of a program. */
+/** An in-kernel server that a group can use instead of a user-space daemon. */
 public enum KernelServer {
-    /** in the place of NFS-Ganesha */
+    /** Replaces NFS-Ganesha. */
     NFS("KernelNfs"),
-    /** LIO, in the place of tgt */
+    /** LIO, which replaces tgt. */
     ISCSI("KernelIscsi");
 
-    /** By this name surveys say what it lacks. */
+    /** The plugin name under which surveys report this server's prerequisites. */
     private final String plugin;
 
     KernelServer(String plugin) {
@@ -20,12 +20,12 @@ public enum KernelServer {
         return plugin;
     }
 
-    /** As operators write it. */
+    /** The name on the command line. */
     public String word() {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** @throws Invalid unless it is the {@link #word} of one */
+    /** @throws Invalid unless the text is a server's {@link #word} */
     public static KernelServer parse(String text) {
         for (KernelServer server : values()) {
             if (server.word().equals(text.toLowerCase(Locale.ROOT))) {

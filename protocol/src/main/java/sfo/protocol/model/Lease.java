@@ -3,8 +3,8 @@ package sfo.protocol.model;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
 /**
- * A holder's interface passes frames no longer than {@code seconds} after a majority of the voters, itself among them,
- * last confirmed its claim.
+ * An isolation lease. The failover interface passes traffic for at most {@code seconds} after a majority of the voters,
+ * counting the active appliance, last confirmed the claim.
  */
 public record Lease(int seconds) {
     private static final int SHORTEST = 2;

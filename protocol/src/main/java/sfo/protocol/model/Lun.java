@@ -1,12 +1,12 @@
 package sfo.protocol.model;
 
 /**
- * A disk of an {@link IscsiTarget}: a file of a travelling volume.
+ * A logical unit of an {@link IscsiTarget}, backed by a file on one of the group's volumes.
  *
- * @param number as initiators know it
+ * @param number the LUN that initiators see
  * @param path relative to the volume's root, without a leading slash
- * @param bytes its size, of whole blocks of 512
- * @param serial what tells this disk from every other one, wherever it is served: initiators know it again by that
+ * @param bytes the size, a multiple of 512
+ * @param serial the unique serial number by which initiators recognise the LUN on any appliance
  */
 public record Lun(int number, String volume, String path, long bytes, String serial) {
     private static final int BLOCK = 512;
@@ -22,7 +22,7 @@ public record Lun(int number, String volume, String path, long bytes, String ser
         }
         Names.name("volume", volume);
         Names.path(path);
-        // the server's own syntax: "path=...,bstype=..."
+        // A comma would break tgt's syntax: "path=...,bstype=..."
         if (path.isEmpty() || path.contains(",")) {
             throw new Invalid("path", path, "a file below the volume's root, without a comma");
         }

@@ -5,11 +5,11 @@ import java.util.Optional;
 /** How a failover interface gets its MAC. {@code mac} is present exactly for {@link Kind#GIVEN} and {@link Kind#AUTOMATIC}. */
 public record MacChoice(Kind kind, Optional<Mac> mac) {
     public enum Kind {
-        /** locally administered, stable per group and slot, derived when the group is created */
+        /** Locally administered, and derived from the group and slot when the group is created. */
         AUTOMATIC,
-        /** by the operator */
+        /** Specified by the operator. */
         GIVEN,
-        /** each member's own; clients learn it by gratuitous ARP */
+        /** Each member uses its own address, which clients learn by gratuitous ARP. */
         NONE
     }
 }

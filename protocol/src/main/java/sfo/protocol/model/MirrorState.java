@@ -6,18 +6,18 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * What one appliance knows of its side of a mirror. Every change of {@code sync} is on its disk (fsync) before anything
- * depends on it.
+ * The state of one appliance's copy of a mirrored volume. Each change of {@code sync} is flushed to disk before
+ * anything depends on it.
  *
- * @param since when {@code sync} became what it is; for SOLO, LOST and INCONSISTENT: since when the other side may differ
- * @param earlier whether {@code since} was told by that appliance's clock before it booted last: no time that is told now
- *     compares with it
- * @param bytesBehind what is known to be missing on the other side; 0 if nothing or unknown
- * @param link names the connection between the two sides that is, or was last; another one has another name; "" if none was
- * @param detail for people: the export, the error
+ * @param since when {@code sync} last changed; for SOLO, LOST and INCONSISTENT, since when the copies may differ
+ * @param earlier whether {@code since} was recorded before the last boot, so that it cannot be compared with current
+ *     times
+ * @param bytesBehind how much the peer is known to lack; 0 if nothing or unknown
+ * @param link the unique name of the current or last replication connection; empty if there was none
+ * @param detail text for the operator, such as the export or an error
  * @param resync present during a resync whose progress is known; never stored
  * @param hold empty if the volume cannot hold writes until a vote; never stored
- * @param copies empty if nothing is known of any; never stored
+ * @param copies empty if no other copy is known; never stored
  */
 public record MirrorState(
         String group,
@@ -85,7 +85,7 @@ public record MirrorState(
         this(group, volume, role, claim, sync, since, earlier, bytesBehind, link, detail, Optional.empty());
     }
 
-    /** One of this boot. */
+    /** A state that was recorded in the current boot. */
     public MirrorState(
             String group,
             String volume,
@@ -99,7 +99,7 @@ public record MirrorState(
         this(group, volume, role, claim, sync, since, false, bytesBehind, link, detail);
     }
 
-    /** The same, with another detail. */
+    /** A copy with another detail. */
     public MirrorState explained(String why) {
         return new MirrorState(
                 group, volume, role, claim, sync, since, earlier, bytesBehind, link, why, resync, hold, copies);
@@ -152,7 +152,7 @@ public record MirrorState(
         return hold.equals(Optional.of(wanted));
     }
 
-    /** With that after what its detail says already. */
+    /** A copy with {@code more} appended to the detail. */
     public MirrorState explainedToo(String more) {
         return explained(detail.isEmpty() ? more : detail + "; " + more);
     }
@@ -169,32 +169,32 @@ public record MirrorState(
     }
 
     public enum Role {
-        /** nothing of it runs here */
+        /** The mirror is not running on this appliance. */
         IDLE,
         PRIMARY,
         SECONDARY
     }
 
     public enum Sync {
-        /** primary: the other side gets every write; secondary: it has every acknowledged write, and the link lives */
+        /** The link is up: the primary sends every write, and the secondary has every acknowledged one. */
         REPLICATING,
-        /** primary: a resync is under way */
+        /** Primary: a resync is running. */
         SYNCING,
-        /** primary: alone; writes are not mirrored */
+        /** Primary: standalone, so writes are not mirrored. */
         SOLO,
-        /** primary: writes wait for the link */
+        /** Primary: writes wait for the link. */
         BLOCKED,
-        /** secondary: in the middle of a resync, or one was cut off: never promoted */
+        /** Secondary: a resync is running or was interrupted. The data must not be promoted in this state. */
         INCONSISTENT,
-        /** secondary: was replicating when the link ended */
+        /** Secondary: was replicating when the link ended. */
         LOST,
-        /** secondary: it knows that its primary went on without it */
+        /** Secondary: the primary is known to have continued standalone. */
         OUTDATED,
-        /** the data of both sides was equal when it was taken down in order */
+        /** The mirror was stopped cleanly, with both copies equal. */
         CLEAN,
-        /** a daemon or device has failed */
+        /** A daemon or device has failed. */
         FAILED,
-        /** never mirrored */
+        /** The volume was never mirrored. */
         NEW
     }
 }

@@ -3,9 +3,9 @@ package sfo.protocol.model;
 /** Where a member puts a failover interface. */
 public record Nic(String device, Use use) {
     public enum Use {
-        /** a macvlan on top of the device, which stays the host's own */
+        /** A macvlan on top of the device, which the host keeps using. */
         SHARED,
-        /** the device itself moves into the group host; refused if it is in use */
+        /** The device itself moves into the group's network namespace. Refused if it is in use. */
         SPARE
     }
 

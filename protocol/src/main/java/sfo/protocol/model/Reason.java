@@ -38,11 +38,11 @@ public record Reason(
     }
 
     public enum Weight {
-        /** refuses */
+        /** The operation is refused. */
         BLOCKS,
-        /** refuses unless the operator accepts what may be lost */
+        /** The operation is refused unless the operator accepts possible data loss. */
         LOSSY,
-        /** shown */
+        /** The operation proceeds with a warning. */
         WARNS
     }
 }

@@ -2,5 +2,5 @@ package sfo.protocol.model;
 
 import java.net.InetAddress;
 
-/** A route of the group host: {@code to} (a network; 0.0.0.0/0 is written as a gateway instead) by way of {@code via}. */
+/** A static route in the group's network namespace. The default route is specified as a gateway instead. */
 public record Route(Cidr to, InetAddress via) {}

@@ -4,7 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The last runs of an {@link AutoService}, newest first. It lies on the service's volume, and travels with it. */
+/**
+ * The latest runs of an {@link AutoService}, newest first. Stored on the service's volume, so it survives a failover.
+ */
 public record ServiceHistory(List<ServiceRun> runs) {
     public static final ServiceHistory NONE = new ServiceHistory(List.of());
 
@@ -18,19 +20,19 @@ public record ServiceHistory(List<ServiceRun> runs) {
         return runs.stream().findFirst();
     }
 
-    /** With one more. */
+    /** Adds a run. */
     public ServiceHistory and(ServiceRun newest) {
         List<ServiceRun> more = new ArrayList<>(List.of(newest));
         more.addAll(runs);
         return new ServiceHistory(more);
     }
 
-    /** With another end of its newest. */
+    /** Replaces the newest run with its result. */
     public ServiceHistory endedBy(ServiceRun newest) {
         return new ServiceHistory(runs.subList(1, runs.size())).and(newest);
     }
 
-    /** What says that it runs does not, since nothing runs it here. */
+    /** Marks an unfinished newest run as interrupted. Call it only when no run is in progress here. */
     public ServiceHistory settled() {
         Optional<ServiceRun> open = last().filter(r -> r.outcome() == ServiceRun.Outcome.RUNNING);
         return open.map(r -> endedBy(new ServiceRun(

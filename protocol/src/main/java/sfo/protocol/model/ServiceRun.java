@@ -6,16 +6,16 @@ import java.util.Optional;
 /**
  * One run of an {@link AutoService}.
  *
- * @param appliance where
- * @param ended empty while it runs, and of one whose end nobody saw
- * @param text what was done, or what went wrong
+ * @param appliance the appliance that ran it
+ * @param ended empty while it runs, or if its end was never recorded
+ * @param text a summary of the result or the error
  */
 public record ServiceRun(String appliance, Instant started, Optional<Instant> ended, Outcome outcome, String text) {
     public enum Outcome {
         RUNNING,
         DONE,
         FAILED,
-        /** the group was taken away, or whatever it ran on ended, in the midst of it */
+        /** The group moved, or the agent or appliance stopped, during the run. */
         INTERRUPTED
     }
 }

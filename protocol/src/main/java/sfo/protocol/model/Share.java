@@ -4,14 +4,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A folder of a travelling volume that clients reach by name.
+ * An SMB share or NFS export of a directory on one of the group's volumes.
  *
- * @param name the SMB share, or the NFS pseudo path without its slash
- * @param volume the volume it lies on
- * @param path relative to the volume's root, without a leading slash; empty for the root's folder {@code data}
- * @param clients addresses or networks that may come; empty for everyone
- * @param id stable, unique within the group: the NFS export id and file-system id
- * @param options further settings of the server, by its own names; only those that the adapter knows to be safe
+ * @param name the SMB share name, or the NFS pseudo path without its slash
+ * @param volume the volume's name
+ * @param path relative to the volume's root, without a leading slash; empty for the directory {@code data}
+ * @param clients the permitted addresses or networks; empty for everyone
+ * @param id the NFS export id and file system id; stable, and unique within the group
+ * @param options further settings under the server's own names, limited to those that the adapter knows to be safe
  */
 public record Share(
         String name,

@@ -9,11 +9,10 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What a group's appliances have to agree on before it holds: whose it is, who may serve it, who votes on its claims beside
- * those, and how long its holder passes frames without their word.
+ * A group's quorum settings: its home, members, witnesses and lease. A change needs the voters' agreement.
  *
- * @param home empty: as it is
- * @param members none: as they are
+ * @param home empty if unchanged
+ * @param members empty if unchanged
  */
 public record Terms(
         @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
@@ -24,17 +23,17 @@ public record Terms(
 
         List<String> witnesses,
         Optional<Lease> lease) {
-    /** Home and members as they are. */
+    /** Leaves the home and members unchanged. */
     public Terms(List<String> witnesses, Optional<Lease> lease) {
         this("", List.of(), witnesses, lease);
     }
 
-    /** The same; home and members, where it names none, are these. */
+    /** Fills in the home and members where they are empty. */
     Terms or(String thisHome, List<String> these) {
         return new Terms(home.isEmpty() ? thisHome : home, members.isEmpty() ? these : members, witnesses, lease);
     }
 
-    /** The same; home and members are named only where those have others. */
+    /** Clears the home and members where they equal those of the argument. */
     Terms besides(Terms those) {
         return new Terms(
                 home.equals(those.home) ? "" : home,
@@ -43,7 +42,7 @@ public record Terms(
                 lease);
     }
 
-    /** The same, with other members. */
+    /** A copy with another home and other members. */
     public Terms of(String otherHome, List<String> others) {
         return new Terms(otherHome, others, witnesses, lease);
     }

@@ -9,17 +9,15 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * A mirrored volume that travels with a group.
+ * A volume that fails over with its group.
  *
  * @param name unique within the group
- * @param bytes its size; 0 for one that is replicated {@link #bySnapshots}, which has the room of its pool
- * @param fileSystem what is on it
- * @param mode whether an acknowledged flush is durable on both sides
+ * @param bytes its size; 0 if it is replicated {@link #bySnapshots} and shares the space of a pool
+ * @param mode whether an acknowledged flush is durable on both replicas
  * @param onLinkLoss what the primary does when the link breaks
- * @param port TCP port of the secondary's export, the same on each member
- * @param backing per member (by appliance name), the file or block device below it; or {@code drbd:RESOURCE}, see {@link #drbd},
- *     or {@code shared:/dev/DEVICE}, see {@link #shared}, or {@code btrfs:/PATH}, see {@link #subvolume}, or
- *     {@code zfs:POOL/NAME}, see {@link #dataset}
+ * @param port the TCP port of the secondary's export, the same on each member
+ * @param backing by member: a file or block device, {@code drbd:RESOURCE} ({@link #drbd}), {@code shared:/dev/DEVICE}
+ *     ({@link #shared}), {@code btrfs:/PATH} ({@link #subvolume}) or {@code zfs:POOL/NAME} ({@link #dataset})
  * @param managedDrbd present if the agents created the DRBD resource that the backing names
  */
 public record Volume(
@@ -31,18 +29,18 @@ public record Volume(
         int port,
         Map<String, String> backing,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ManagedDrbd> managedDrbd) {
-    /** Begins the backing of a volume that is a DRBD resource. */
+    /** The backing prefix for a DRBD resource. */
     public static final String DRBD = "drbd:";
-    /** Begins the backing of a volume on a disk that every member reaches. */
+    /** The backing prefix for a shared disk. */
     public static final String SHARED = "shared:";
-    /** Begins the device of one that is reached by iSCSI; its portal, target and number follow. */
+    /** The path prefix of a shared iSCSI disk, followed by its portal, target and LUN. */
     public static final String LUN = "/dev/disk/by-path/ip-";
-    /** Begins the backing of a volume that is a subvolume of a btrfs that each member has. */
+    /** The backing prefix for a btrfs subvolume. */
     public static final String SUBVOLUME = "btrfs:";
-    /** Begins the backing of a volume that is a dataset of a ZFS pool that each member has. */
+    /** The backing prefix for a ZFS dataset. */
     public static final String DATASET = "zfs:";
 
-    /** By these names surveys say what volumes on DRBD lack, those that are replicated by snapshots, and those on shared disks. */
+    /** The plugin names under which surveys report the prerequisites of each kind of volume. */
     public static final String DRBD_PLUGIN = "Drbd";
 
     public static final String BTRFS_PLUGIN = "BtrfsSnapshots";
@@ -52,7 +50,7 @@ public record Volume(
 
     public static final String SESSIONS_PLUGIN = "IscsiSessions";
 
-    /** What makes our own mirror faster; nobody needs it. */
+    /** An optional plugin that makes the built-in mirror faster. */
     public static final String NBD_PLUGIN = "KernelNbd";
 
     /** The names under which surveys report the tools of each file system. */
@@ -65,7 +63,7 @@ public record Volume(
         EXT4,
         XFS,
         BTRFS,
-        /** a pool of its own, see {@link Volume#pool}, or a {@link Volume#dataset} of each member's */
+        /** Either a whole {@link Volume#pool}, or a {@link Volume#dataset} in each member's own pool. */
         ZFS
     }
 
@@ -109,7 +107,7 @@ public record Volume(
         }
     }
 
-    /** The same, of these members only. */
+    /** A copy with only these members' backings. */
     Volume of(List<String> members) {
         Map<String, String> kept = new HashMap<>(backing);
         kept.keySet().retainAll(members);
@@ -120,7 +118,7 @@ public record Volume(
         return VolumeKind.of(backing.values());
     }
 
-    /** The same, on this backing. */
+    /** A copy with other backings. */
     public Volume on(Map<String, String> other) {
         return new Volume(name, bytes, fileSystem, mode, onLinkLoss, port, Map.copyOf(other), managedDrbd);
     }
@@ -143,42 +141,42 @@ public record Volume(
         return managedDrbd.isPresent() || kind() instanceof VolumeKind.BuiltIn;
     }
 
-    /** The DRBD resource that it is, the same on each member: then DRBD mirrors it; otherwise we do. */
+    /** The name of the volume's DRBD resource, which is the same on each member; empty for other kinds. */
     public Optional<String> drbd() {
         return kind() instanceof VolumeKind.Drbd kind ? Optional.of(kind.resource()) : Optional.empty();
     }
 
     /**
-     * The device that it is on every member, such as a LUN, or one that something else replicates: nothing is mirrored then,
-     * and nothing but its own reservations, or their power, keeps the others from writing to it.
+     * The device path of a shared disk, such as a LUN or an externally replicated device. The agents do not mirror it.
+     * Only SCSI reservations or fencing prevent other members from writing to it.
      */
     public Optional<String> shared() {
         return kind() instanceof VolumeKind.SharedDisk kind ? Optional.of(kind.device()) : Optional.empty();
     }
 
-    /** Whether its shared device is named as udev names a LUN that is reached by iSCSI: then members log in to its target. */
+    /** Whether the shared device has udev's path for an iSCSI LUN. Members then log in to its target. */
     @JsonIgnore
     public boolean isLun() {
         return kind() instanceof VolumeKind.SharedDisk disk && disk.isLun();
     }
 
     /**
-     * The path of the subvolume that it is, the same on each member, in a btrfs that is there anyway. Snapshots of it are sent
-     * to the other side every now and then: what was written after the last one is lost with the primary.
+     * The path of the volume's subvolume in an existing btrfs, which is the same on each member. Snapshots are sent to
+     * the standby periodically, so a failover loses the writes since the last one.
      */
     public Optional<String> subvolume() {
         return kind() instanceof VolumeKind.Subvolume kind ? Optional.of(kind.path()) : Optional.empty();
     }
 
     /**
-     * The dataset that it is, of the same name on each member, in a ZFS pool that is there anyway. It is replicated as a
-     * {@link #subvolume} is.
+     * The name of the volume's dataset in an existing ZFS pool, which is the same on each member. It is replicated like
+     * a {@link #subvolume}.
      */
     public Optional<String> dataset() {
         return kind() instanceof VolumeKind.Dataset kind ? Optional.of(kind.name()) : Optional.empty();
     }
 
-    /** Whether snapshots of it are sent to the other side, every now and then: a replica is always somewhat behind. */
+    /** Whether the volume is replicated by periodic snapshots, so that its replica always lags. */
     public boolean bySnapshots() {
         return kind() instanceof VolumeKind.BySnapshots;
     }
@@ -188,7 +186,7 @@ public record Volume(
         return mode == Mode.ASYNCHRONOUS && kind() instanceof VolumeKind.BuiltIn;
     }
 
-    /** The backing that every member has alike; empty where each has one of its own. */
+    /** The backing, for the kinds that have the same one on every member. */
     public Optional<String> common() {
         return kind().commonBacking();
     }
@@ -198,7 +196,9 @@ public record Volume(
         return fileSystem == FileSystem.ZFS && dataset().isEmpty();
     }
 
-    /** The name of its ZFS pool on every host: with the group's, since volumes of two groups may have the same. */
+    /**
+     * The name of the volume's ZFS pool. It includes the group, because volume names are unique only within a group.
+     */
     public String pool(String group) {
         return group + "." + name;
     }

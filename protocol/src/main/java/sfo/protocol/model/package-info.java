@@ -1,4 +1,7 @@
-/** The words of the product as records: groups, claims, interfaces, volumes, shares, backups. Knows nothing but the JDK and Jackson's annotations. */
+/**
+ * The domain model: groups, claims, interfaces, volumes, shares and backups. Depends only on the JDK and Jackson's
+ * annotations.
+ */
 @NullMarked
 package sfo.protocol.model;
 

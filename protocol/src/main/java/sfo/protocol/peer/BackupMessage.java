@@ -5,33 +5,33 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * How a config backup gets to a peer. {@link Offer} and {@link Parts} may be large: they go by reliable delivery, in
- * chunks. The others are small and may be lost: {@link Hello} is repeated, and its answer says all again.
+ * The messages that replicate config backups. {@link Offer} and {@link Parts} can be large, and use chunked reliable
+ * delivery. The others may be lost: {@link Hello} is repeated, and its reply carries the full state.
  */
 public sealed interface BackupMessage extends PeerMessage {
     /**
-     * "I am here; what of mine have you got?", from time to time.
+     * Periodically asks which of the sender's backups the receiver has.
      *
-     * @param producer the actor that my offers come from, as Akka writes its address; another one after each start
+     * @param producer the serialized reference of the actor that sends the offers; it changes with each start
      */
     record Hello(String producer) implements BackupMessage {}
 
-    /** Answer to a hello, and to what was stored: the newest good backup of yours that is on my disk, verified. */
+    /** Names the receiver's newest backup that the sender has stored and verified. Sent after a hello or a transfer. */
     record Holds(Optional<Copy> newest) implements BackupMessage {}
 
     record Copy(long epoch, long sequence, String sha256) {}
 
-    /** A header; the receiver says which parts it lacks. */
+    /** Offers a backup by its header. The receiver replies with {@link Need}. */
     record Offer(long epoch, long sequence, String header) implements BackupMessage {}
 
     /** @param parts positions in the header's list of parts; empty if the payload is known */
     record Need(long epoch, long sequence, List<Integer> parts) implements BackupMessage {}
 
-    /** @param parts by position, what was asked for */
+    /** @param parts the requested parts, by position */
     record Parts(
             long epoch, long sequence, String header, String signature, String certificate, Map<Integer, String> parts)
             implements BackupMessage {}
 
-    /** Not stored, and why; what was there before is still there. */
+    /** The backup was rejected. Previously stored backups are unchanged. */
     record Refused(long epoch, long sequence, String reason) implements BackupMessage {}
 }

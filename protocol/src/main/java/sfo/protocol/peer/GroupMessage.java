@@ -17,21 +17,21 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReplicaRecord;
 import sfo.protocol.model.Target;
 
-/** What the members of a group say to one another about it. {@code from} is the sender's appliance name. */
+/** The messages between a group's voters. {@code from} is the sender's appliance name. */
 public sealed interface GroupMessage extends PeerMessage {
     String from();
 
     String group();
 
     /**
-     * A heartbeat, each second and on every change.
+     * A heartbeat, sent each second and on every change.
      *
-     * @param serving whether the sender serves the group now
-     * @param standingBy whether it serves nothing of it, and nothing of it is under way there
-     * @param mark made anew for each heartbeat, to be sent back in {@code heard}
-     * @param heard by appliance, the mark that the sender last heard from it: what it says is no older than that
-     * @param abstains whether the sender may have forgotten claims: what it knows confirms nothing
-     * @param leased whether the sender holds the group and passes frames only while it is confirmed
+     * @param serving whether the sender is serving the group
+     * @param standingBy whether the sender has none of the group's resources up, and runs no operation on it
+     * @param mark a nonce for this heartbeat, which receivers echo in {@code heard}
+     * @param heard the last mark received from each appliance; it proves that this heartbeat is newer than that mark
+     * @param abstains whether the sender may have lost claims, so that this heartbeat confirms none
+     * @param leased whether the sender owns the group under an isolation lease
      * @param connections clients' TCP connections to the failover addresses, for a survivor to reset
      * @param leavesFor the member to which the sender is handing the group over, so that it can prepare; or empty
      * @param autoStopped why the sender starts no more automatic failovers; or empty
@@ -134,7 +134,7 @@ public sealed interface GroupMessage extends PeerMessage {
                     "");
         }
 
-        /** From a sender that holds nothing under a lease. */
+        /** Without a lease. */
         public Beat(
                 String from,
                 String group,
@@ -171,32 +171,33 @@ public sealed interface GroupMessage extends PeerMessage {
     record Definition(String from, String group, GroupDefinition definition, Claim claim) implements GroupMessage {}
 
     /**
-     * The receiver has this definition on disk, or refuses it.
+     * Reports that a definition was stored or refused.
      *
-     * @param version of the definition that it was told, if it keeps that; else a higher one, that a new one has to have
+     * @param version the stored definition's version, or else the higher version that a new definition must have
      */
     record DefinitionKept(String from, String group, long version, Optional<String> refused) implements GroupMessage {}
 
     /**
-     * There is no such group any more.
+     * The group no longer exists.
      *
-     * @param offer the version of the definition that was offered to make it, and came to nothing; 0 if it was there
+     * @param offer the definition's version if the group's creation failed; 0 if an existing group was destroyed
      */
     record Destroyed(
             String from,
             String group,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) long offer) implements GroupMessage {
-        /** By its holder. */
+        /** For a group that its active appliance has destroyed. */
         public Destroyed(String from, String group) {
             this(from, group, 0);
         }
     }
 
     /**
-     * The sender wants to hold the group; an acknowledgement means that the claim is on the receiver's disk.
+     * Asks for a vote on the sender's claim. A voter stores the claim before it grants its vote.
      *
-     * @param definitionVersion by which the sender counts its votes: nobody votes by another one; 0 from older agents
-     * @param heard the receiver's mark that the sender last heard: one that comes too late finds no vote any more
+     * @param definitionVersion the version by which the sender counts votes; a voter with another version refuses. 0
+     *     from older agents
+     * @param heard the last mark that the sender received from the voter, which refuses a delayed proposal
      * @param basis empty from older agents, and if the sender does not rely on its replica being current
      */
     record Propose(
@@ -269,12 +270,12 @@ public sealed interface GroupMessage extends PeerMessage {
         }
     }
 
-    /** The sender has released the group for the receiver, and gives it up for {@code claim} when asked. */
+    /** The sender has stopped the group's resources, and will issue a permit for {@code claim} on request. */
     record OfferPermit(String from, String group, Claim claim) implements GroupMessage {}
 
     /**
-     * The receiver of an offer is ready; or works under the permit, and needs more time. A permit's time counts from when this was sent, so that no delay on the way can
-     * make it last longer than its giver waits.
+     * Requests an offered permit, or its extension. The permit's validity counts from when this request was sent, so
+     * network delays cannot make it outlast the giver's wait.
      */
     record AskPermit(String from, String group, Claim claim, String nonce) implements GroupMessage {}
 
@@ -306,7 +307,7 @@ public sealed interface GroupMessage extends PeerMessage {
         }
     }
 
-    /** The receiver of a permit has opened: the commit point is behind it. */
+    /** The receiver of a permit has opened the failover interfaces, which commits the handover. */
     record Opened(String from, String group, Claim claim) implements GroupMessage {}
 
     /**

@@ -9,14 +9,14 @@ import java.util.Optional;
 import sfo.protocol.model.Claim;
 
 /**
- * What an appliance says of itself on the hello endpoint, whatever the state of the cluster. Append-only.
+ * An appliance's response on the hello endpoint, which works in any cluster state. Fields are append-only.
  *
- * @param version of the agent
- * @param bootIdentity changes with every boot, not with a restart of the agent
- * @param uid of the agent's actor system now; changes when that is restarted
- * @param cluster the one that it is a member of; empty while it looks for one
- * @param members of that cluster as it sees them, itself included
- * @param openSaga whether a failover, an undo or the like is under way here
+ * @param version the agent's version
+ * @param bootIdentity changes with every boot, but not when the agent restarts
+ * @param uid identifies the actor system, and changes when that restarts
+ * @param cluster empty until the appliance has joined or formed a cluster
+ * @param members the appliance's view of that cluster, including itself
+ * @param openSaga whether an operation such as a failover or undo is running
  */
 public record Hello(
         String appliance,
@@ -36,9 +36,9 @@ public record Hello(
     }
 
     /**
-     * A cluster: those that joined it name it as the one that formed it did.
+     * A cluster's identity, which its founder chooses and the other members adopt.
      *
-     * @param formedAt by the clock of the appliance that formed it
+     * @param formedAt by the founder's clock
      */
     public record Cluster(String id, Instant formedAt) implements Comparable<Cluster> {
         private static final Comparator<Cluster> OLDEST_FIRST =

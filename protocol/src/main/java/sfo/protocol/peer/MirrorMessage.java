@@ -9,16 +9,16 @@ import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 
-/** What the keepers of the two sides of a mirror say to one another. */
+/** The messages between the agents of a mirror's primary and secondary. */
 public sealed interface MirrorMessage extends PeerMessage {
     String from();
 
     String group();
 
     /**
-     * The primary wants to write to the receiver's replica.
+     * Asks the receiver to export its replica to the primary.
      *
-     * @param acceptLoss whether an operator gave up what the replica alone has
+     * @param acceptLoss whether an operator has agreed to discard writes that only the replica has
      */
     record OpenTarget(String from, String group, Volume volume, Claim claim, boolean acceptLoss)
             implements MirrorMessage {}
@@ -27,16 +27,18 @@ public sealed interface MirrorMessage extends PeerMessage {
 
     record TargetRefused(String from, String group, String volume, Claim claim, String why) implements MirrorMessage {}
 
-    /** The primary reaches the export; it copies nothing before the answer, {@link Begun}. */
+    /** The primary has reached the export, and waits for {@link Begun} before it copies anything. */
     record Begins(String from, String group, Volume volume, Claim claim, Target target) implements MirrorMessage {}
 
-    /** It is on disk that the replica is neither what it was nor complete; or why that is refused. */
+    /** The secondary has durably marked its replica as inconsistent for the resync, unless it refuses. */
     record Begun(String from, String group, Target target, Optional<String> refused) implements MirrorMessage {}
 
-    /** The replica has everything by way of this link: to be recorded there. */
+    /** Tells the secondary to record that its replica is up to date over this link. */
     record Synced(String from, String group, Volume volume, Claim claim, String link) implements MirrorMessage {}
 
-    /** The primary went on alone, and tells while it can: the replica that had this link may be behind since now. */
+    /**
+     * A best-effort notice that the primary has continued standalone, so the replica on this link may now be behind.
+     */
     record WentSolo(String from, String group, Volume volume, Claim claim, String link) implements MirrorMessage {}
 
     /** Asks for (or answers with) the creation of a replica's backing. */
@@ -93,11 +95,11 @@ public sealed interface MirrorMessage extends PeerMessage {
         }
     }
 
-    /** Asks what is on the receiver's side: checksums of so many pieces, from that one on. */
+    /** Asks for the checksums of {@code count} chunks of the receiver's replica, starting at {@code first}. */
     record AskSums(String from, String group, Volume volume, String id, long first, int count)
             implements MirrorMessage {}
 
-    /** @param sums fewer where the volume ends; none if it could not be read */
+    /** @param sums fewer than requested at the end of the volume; empty if the replica could not be read */
     record Sums(String from, String group, String id, List<Long> sums, Optional<String> refused)
             implements MirrorMessage {}
 

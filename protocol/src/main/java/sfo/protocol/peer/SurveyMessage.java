@@ -5,12 +5,12 @@ import java.util.Optional;
 import sfo.protocol.control.Views.SurveyView;
 import sfo.protocol.model.GroupDefinition;
 
-/** What an appliance offers to a group that is being made. */
+/** Requests and returns an appliance's NICs, plugins and storage. */
 public sealed interface SurveyMessage extends PeerMessage {
     /**
-     * @param id comes back in the answer
-     * @param storage whether to look at what its disks have, too, which may take a while
-     * @param group the group for which the answer is to list findings
+     * @param id echoed in the reply
+     * @param storage whether to also discover storage, which can be slow
+     * @param group the group for which the reply is to list findings
      */
     record AskSurvey(
             String from,

@@ -1,4 +1,4 @@
-/** What agents say to one another. Append-only, like events. */
+/** The messages between agents. Like events, they are append-only. */
 @NullMarked
 package sfo.protocol.peer;
 

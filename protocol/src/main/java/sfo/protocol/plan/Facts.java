@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What is true on a host of one resource, as an adapter found it: the pre-image of a step. Empty when there is nothing.
- * Keys and values are the adapter's own; only equality matters to others.
+ * The state of one resource as its adapter found it, recorded before a step. Empty if the resource is absent. Only the
+ * adapter interprets the entries; other code compares them for equality.
  */
 public record Facts(@JsonValue Map<String, String> values) {
     public static final Facts NOTHING = new Facts(Map.of());

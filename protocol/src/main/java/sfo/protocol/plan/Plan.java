@@ -20,7 +20,10 @@ public record Plan(String group, String appliance, String from, List<Step> steps
         return steps.stream().filter(s -> s.id().equals(id)).findFirst();
     }
 
-    /** Twelve hex digits of SHA-256 over the plan's JSON: equal exactly if the acts are. The claim's unique id is left out. */
+    /**
+     * Twelve hex digits of the SHA-256 of the plan's JSON. Claims are omitted, so plans with the same steps have the
+     * same hash.
+     */
     @JsonIgnore
     public String hash() {
         try {

@@ -64,19 +64,19 @@ public sealed interface Resource {
         return number + " " + noun + (number == 1 ? "" : "s");
     }
 
-    /** Whether it only proves something: it leaves nothing on the host, so it has no pre-image and nothing to revert. */
+    /** Whether the step is only a check, which has no prior state to record and nothing to revert. */
     @JsonIgnore
     default boolean isProof() {
         return false;
     }
 
     /**
-     * The mirror's side on this appliance is its primary under {@code claim}: no export to a former primary is left, and
-     * the front device is there. Refused where the volume has seen a higher claim, or is inconsistent.
-     * Its revert puts back what was before: idle, or a secondary that lost its primary (data may have been promoted).
+     * The local copy is the primary under {@code claim}: its export to the former primary is closed, and its device is
+     * ready to mount. Refused if the volume has seen a higher claim or is inconsistent. Reverting makes it idle again,
+     * or a secondary that has lost its primary.
      *
-     * @param guarded its former holder may live, and nothing but the disk that both reach keeps it from writing there: refused
-     *     if that does not
+     * @param guarded whether the former owner may still be running. The step then fails unless the shared disk itself
+     *     blocks that appliance's writes
      */
     record PrimaryVolume(
             String group,
@@ -225,7 +225,7 @@ public sealed interface Resource {
         }
     }
 
-    /** The failover interface is in the group host with MAC, addresses and routes, and is down: not one frame leaves it. */
+    /** The failover interface is configured in the group's network namespace, but is down and sends nothing. */
     record ClosedInterface(String group, FailoverInterface definition, String appliance) implements Resource {
         @Override
         public String title() {
@@ -243,7 +243,10 @@ public sealed interface Resource {
         }
     }
 
-    /** No frame passes the closed interface, either way, but while the lease runs. Its revert takes that away again. */
+    /**
+     * A filter lets traffic pass the interface, in either direction, only while the lease is valid. Reverting removes
+     * it.
+     */
     record IsolationLease(String group, String slot) implements Resource {
         @Override
         public String title() {
@@ -261,7 +264,7 @@ public sealed interface Resource {
         }
     }
 
-    /** Nobody on the wire answers for the interface's addresses (duplicate-address check). Nothing to revert. */
+    /** Checks that no other host answers on the interface's addresses. */
     record FreeAddress(String group, FailoverInterface definition, String appliance) implements Resource {
         @Override
         public boolean isProof() {
@@ -280,11 +283,11 @@ public sealed interface Resource {
     }
 
     /**
-     * The group's own SMB server runs in the group host and serves exactly {@code shares}.
+     * An SMB server runs in the group's network namespace and serves exactly {@code shares}.
      *
-     * @param mounts by volume name, where it is mounted
-     * @param state folder on a travelling volume for what must travel (user database, SID, machine account)
-     * @param domain that it has joined
+     * @param mounts the mount points, by volume name
+     * @param state the directory on a group's volume that holds the user database, SID and machine account
+     * @param domain the domain that the server has joined
      * @param settings empty in a plan of version 0.1.0 or earlier, whose server an upgraded agent must not restart
      * @param mixed the names of the shares whose files NFS clients reach too
      */
@@ -325,9 +328,9 @@ public sealed interface Resource {
     }
 
     /**
-     * The group's own NFS server, likewise; recovery root in {@code state}.
+     * An NFS server runs in the group's network namespace, with its recovery data in {@code state}.
      *
-     * @param kernel the kernel's, in the place of a program
+     * @param kernel whether to use the kernel server instead of NFS-Ganesha
      * @param settings as in {@link SmbServer}
      * @param mixed the names of the exports whose files SMB clients reach too
      */
@@ -366,11 +369,11 @@ public sealed interface Resource {
     }
 
     /**
-     * The group's own iSCSI server runs in the group host and serves exactly {@code targets}, from files that are there: none
-     * is made, since an empty disk in the place of a missing one would hide that.
+     * An iSCSI server runs in the group's network namespace and serves exactly {@code targets}. It never creates a
+     * LUN's file, because an empty replacement would hide the loss of the original.
      *
-     * @param mounts by volume name, where it is mounted
-     * @param portals {@code address:port} at which the kernel's listens, in the place of a program; none: a program listens at all
+     * @param mounts the mount points, by volume name
+     * @param portals each {@code address:port} on which LIO listens; empty for tgt, which listens on all addresses
      */
     record IscsiServer(
             String group,
@@ -395,7 +398,7 @@ public sealed interface Resource {
         }
     }
 
-    /** Each LUN of each target answers an initiator inside the group host, at {@code address}. Nothing to revert. */
+    /** Checks that every LUN answers an initiator at {@code address}, from within the group's network namespace. */
     record AnsweringTargets(String group, List<IscsiTarget> targets, String address) implements Resource {
         @Override
         public boolean isProof() {
@@ -413,7 +416,7 @@ public sealed interface Resource {
         }
     }
 
-    /** Each share answers a real client inside the group host, at {@code address}. Nothing to revert. */
+    /** Checks that every share answers a client at {@code address}, from within the group's network namespace. */
     record AnsweringShares(String group, List<Share> shares, String address) implements Resource {
         @Override
         public boolean isProof() {
@@ -441,8 +444,8 @@ public sealed interface Resource {
     }
 
     /**
-     * The interface is up, and its wire is proved by an ARP to the gateway where there is one. It has no routes yet: whatever
-     * fails until all of a group's interfaces are opened, no client was served. Its revert takes it down.
+     * The interface is up, and its link is verified by an ARP request to the gateway, if any. It has no routes yet, so
+     * no client has been served if a step fails before the interfaces open. Reverting takes it down.
      */
     record RaisedInterface(
             String group,
@@ -482,10 +485,11 @@ public sealed interface Resource {
     }
 
     /**
-     * The raised interface is announced (repeatedly), and has its routes: from then on clients are served. Its revert takes
-     * it down before anything else goes.
+     * The interface has its routes and is announced repeatedly, so clients are served. Reverting takes it down before
+     * any other resource stops.
      *
-     * @param connections clients' TCP connections, {@code "client:port server:port"}, reset so that they come back at once
+     * @param connections clients' TCP connections as {@code "client:port server:port"}; they are reset so that the
+     *     clients reconnect at once
      */
     record OpenInterface(String group, FailoverInterface definition, String appliance, List<String> connections)
             implements Resource {
@@ -505,10 +509,7 @@ public sealed interface Resource {
         }
     }
 
-    /**
-     * Exactly these services may run here. Its revert ends each run, and returns when none of them has anything open on a
-     * volume.
-     */
+    /** Exactly these services may run here. Reverting ends their runs, and waits until they have closed their files. */
     record AutoServices(String group, List<AutoService> services) implements Resource {
         @Override
         public String title() {

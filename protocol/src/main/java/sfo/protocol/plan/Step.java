@@ -3,12 +3,12 @@ package sfo.protocol.plan;
 import java.util.List;
 
 /**
- * One act of a plan.
+ * One step of a plan.
  *
  * @param id unique within the plan, such as {@code storage.volume.tank}
- * @param after ids of the steps that must have succeeded before; the others run in parallel
- * @param limitMillis when it is taken to have failed (and its outcome is unknown until inspected)
- * @param essential whether its failure rolls the plan back; else it is reported
+ * @param after the ids of the steps that must succeed first; independent steps run in parallel
+ * @param limitMillis the timeout, after which the step fails and its resource's state is unknown until inspected
+ * @param essential whether a failure rolls the plan back, instead of only being reported
  */
 public record Step(
         String id, Phase phase, Resource resource, List<String> after, long limitMillis, boolean essential) {}

@@ -1,4 +1,4 @@
-/** A plan as data: resources ("make X so"), steps, facts, and the plan's hash. */
+/** Plans as data: steps, the desired state of their resources, and the state that was observed. */
 @NullMarked
 package sfo.protocol.plan;
 

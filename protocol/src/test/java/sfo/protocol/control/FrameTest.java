@@ -21,7 +21,7 @@ class FrameTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void anyTextSurvivesAndIsJsonForOthers(int seed) throws Exception {
+    void anyTextRoundTripsAsValidJson(int seed) throws Exception {
         Random random = new Random(seed);
         StringBuilder text = new StringBuilder();
         for (int i = 0; i < 40; i++) {
@@ -67,7 +67,7 @@ class FrameTest {
                 "GET / HTTP/1.1",
                 "{\"a\":\"\\uZZZZ\"}"
             })
-    void whatIsNoFrameIsRefusedWithItsPlace(String line) {
+    void rejectsAMalformedLineWithThePosition(String line) {
         assertThatThrownBy(() -> Frame.read(line))
                 .isInstanceOf(Frame.Malformed.class)
                 .hasMessageContaining("expected")
@@ -75,7 +75,7 @@ class FrameTest {
     }
 
     @Test
-    void whatIsMissingOrOfAnotherKindIsAsIfItWereNotThere() throws Exception {
+    void missingOrMistypedFieldsReturnTheDefault() throws Exception {
         Frame frame = Frame.read("{ \"a\" : \"x\" , \"b\":7 }");
         assertThat(frame.text("b", "none")).isEqualTo("none");
         assertThat(frame.number("a", 3)).isEqualTo(3);

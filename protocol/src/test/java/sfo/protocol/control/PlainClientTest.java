@@ -53,7 +53,7 @@ class PlainClientTest {
     }
 
     @Test
-    void withoutAnAgentItEndsWith6AndSaysWhatToType() throws Exception {
+    void exitsWith6AndAHintWithoutAnAgent() throws Exception {
         String socket = folder.resolve("none.sock").toString();
 
         assertThat(client(socket, "", "status").run()).isEqualTo(6);
@@ -92,14 +92,14 @@ class PlainClientTest {
     }
 
     @Test
-    void withoutAnAgentJsonIsStillJson() throws Exception {
+    void reportsAMissingAgentAsJson() throws Exception {
         assertThat(client("/nowhere/x.sock", "", "status", "--json").run()).isEqualTo(6);
         assertThat(Frame.read(out.toString(StandardCharsets.UTF_8).strip()).text("exit", ""))
                 .isEqualTo("NO_AGENT");
     }
 
     @Test
-    void socketOptionIsItsOwnAndTheRestIsSent() throws Exception {
+    void sendsAllArgumentsExceptTheSocketOption() throws Exception {
         Path socket = folder.resolve("a.sock");
         try (ServerSocketChannel server = listen(socket)) {
             CompletableFuture<String> request = CompletableFuture.supplyAsync(() -> serve(server, "{\"exit\":4}\n"));
@@ -126,7 +126,7 @@ class PlainClientTest {
     }
 
     @Test
-    void anAgentThatDiesInTheMiddleIsNoSuccess() throws Exception {
+    void failsIfTheAgentDiesDuringACommand() throws Exception {
         Path socket = folder.resolve("a.sock");
         try (ServerSocketChannel server = listen(socket)) {
             CompletableFuture<String> request =

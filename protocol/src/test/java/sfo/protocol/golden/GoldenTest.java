@@ -30,9 +30,8 @@ import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
 /**
- * What journals hold and peers send is append-only: each of these files was written by some version, and is read for
- * ever. A field that is renamed, or a name that changes, breaks one of them. A new one is written by
- * {@code -Dsfo.golden.write=true}, once.
+ * Checks that events and peer messages stay compatible. Each golden file was written by an earlier version and must
+ * remain readable, so renaming a field or type fails this test. {@code -Dsfo.golden.write=true} writes missing files.
  */
 class GoldenTest {
     private static final Path FOLDER = Path.of("src/test/resources/golden");
@@ -57,7 +56,7 @@ class GoldenTest {
     }
 
     @Test
-    void nothingThatIsStoredOrSentIsLeftOut() {
+    void everyStoredOrSentTypeHasASample() {
         Set<Class<?>> shown = all().map(a -> a[1].getClass()).collect(Collectors.toSet());
         for (Class<?> kind : List.of(
                 GroupEvent.class,
@@ -78,7 +77,7 @@ class GoldenTest {
     }
 
     @Test
-    void everyEventAndResourceHasANameOfItsOwnThatIsNotItsClass() {
+    void everyEventAndResourceHasAUniqueExplicitTypeName() {
         for (Class<?> kind : List.of(GroupEvent.class, SagaEvent.class, RegistryEvent.class, Resource.class)) {
             JsonSubTypes names = java.util.Objects.requireNonNull(kind.getAnnotation(JsonSubTypes.class));
             Set<String> distinct = new HashSet<>();
@@ -93,7 +92,7 @@ class GoldenTest {
     }
 
     @Test
-    void whatANewerAgentSaysMoreIsPassedOver() {
+    void ignoresFieldsAddedByANewerAgent() {
         GroupEvent.Released event = new GroupEvent.Released(5, "undo", java.time.Instant.EPOCH);
         String more = Json.text(event).replaceFirst("\\{", "{\"since-version-9\":{\"x\":[1]},");
         assertThat(Json.read(more, GroupEvent.class)).isEqualTo(event);
@@ -116,7 +115,7 @@ class GoldenTest {
                         .map(e -> new Object[] {e.getKey(), e.getValue()}));
     }
 
-    /** {@code group-event.claim-known}. */
+    /** The golden file's name, such as {@code group-event.claim-known}. */
     private static String name(Class<?> type) {
         Class<?> outer = type.getEnclosingClass();
         String own = dashed(type.getSimpleName());

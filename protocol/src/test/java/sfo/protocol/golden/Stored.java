@@ -43,7 +43,7 @@ import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
-/** One of each thing that is stored or sent, with every field filled. */
+/** A sample of each type that is stored or sent, with every field set. */
 public final class Stored {
     static final Instant AT = Instant.parse("2026-05-04T12:00:00.123456Z");
     static final Claim CLAIM = new Claim(2, "b", "5f0c");
@@ -239,7 +239,7 @@ public final class Stored {
                 new BackupMessage.Refused(1, 4, "its checksum is wrong"));
     }
 
-    /** Not between actors, but by the hello endpoint. */
+    /** Sent by the hello endpoint instead of an actor. */
     public static Hello hello() {
         return new Hello(
                 "a",
@@ -252,7 +252,7 @@ public final class Stored {
                 List.of(new Hello.GroupClaim("files", 3, CLAIM, true)));
     }
 
-    /** What later versions say more. */
+    /** Samples with fields that later versions added. */
     public static Map<String, Object> later() {
         return Map.of(
                 "group-message.definition.6",
@@ -309,7 +309,7 @@ public final class Stored {
                 DISKS.name(), DISKS.iqn(), DISKS.id(), DISKS.luns(), List.of(), List.of(), Optional.of("vm-1"));
     }
 
-    /** With a lease and a witness, on its way from others. */
+    /** A definition whose lease and witness are being changed. */
     private static GroupDefinition definition() {
         return GROUP.on(new Terms(List.of("v"), Optional.of(new Lease(30))))
                 .towards(new Terms(List.of("w"), Optional.of(new Lease(5))));

@@ -1,4 +1,4 @@
-/** What is stored and sent, as files that are read for ever. */
+/** Golden-file tests of the stored and sent formats. */
 @NullMarked
 package sfo.protocol.golden;
 

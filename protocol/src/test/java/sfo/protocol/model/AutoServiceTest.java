@@ -31,7 +31,7 @@ class AutoServiceTest {
     private static final AutoService SCRUB = service(Kind.SCRUB, Retention.NONE, "", false, Selection.NONE);
 
     @Test
-    void eachKindHasWhatItNeedsAndNothingElse() {
+    void eachKindRequiresItsOwnOptionsAndRejectsOthers() {
         Retention seven = new Retention(7, 0);
         Selection old = new Selection("", 90, 0);
         assertThatThrownBy(() -> service(Kind.SNAP, Retention.NONE, "", false, Selection.NONE))
@@ -52,7 +52,7 @@ class AutoServiceTest {
 
     @ParameterizedTest
     @ValueSource(strings = {".sfo", ".sfo/smb", "./.sfo", ".//.snapshots/x", "luns"})
-    void whatIsNotTheUsersIsNotCopied(String path) {
+    void rejectsAReservedDirectoryAsTheSource(String path) {
         assertThatThrownBy(() -> new AutoService(
                         "s",
                         Kind.SYNC,
@@ -83,7 +83,7 @@ class AutoServiceTest {
                 "rsync://vault/tank, vault",
                 "rsync://me@vault.example:8730/tank/a, vault.example",
             })
-    void aDestinationIsAFolderOrOnAHost(String text, String host) {
+    void parsesLocalAndRemoteRsyncDestinations(String text, String host) {
         Destination to = Destination.parse(text);
         assertThat(to.host()).isEqualTo(Optional.ofNullable(host));
         assertThat(to.text()).doesNotEndWith("/");
@@ -101,7 +101,7 @@ class AutoServiceTest {
                 "btrfs:///srv/copies/, /srv/copies, none, none",
                 "btrfs://root@vault/srv/copies, /srv/copies, root@vault, vault",
             })
-    void aDestinationOfStreamsIsADatasetOrAFolder(String given, String text, String login, String host) {
+    void parsesZfsAndBtrfsDestinations(String given, String text, String login, String host) {
         Destination to = Destination.parse(given);
         assertThat(to.isStream()).isTrue();
         assertThat(to.text()).isEqualTo(text);
@@ -140,14 +140,14 @@ class AutoServiceTest {
                 "btrfs:///a b",
                 "/a\nb"
             })
-    void whatIsNoneIsRefused(String text) {
+    void rejectsAMalformedDestination(String text) {
         assertThatThrownBy(() -> Destination.parse(text))
                 .isInstanceOf(Invalid.class)
                 .hasMessageContaining("rsync://HOST/MODULE");
     }
 
     @Test
-    void aGroupThatWasStoredBeforeThereWereServicesHasNoneAndIsWrittenAsItWas() {
+    void aGroupWithoutServicesKeepsItsStoredForm() {
         String stored = Json.text(BARE);
         assertThat(stored).doesNotContain("services");
         assertThat(Json.read(stored, GroupDefinition.class)).isEqualTo(BARE);
@@ -172,7 +172,7 @@ class AutoServiceTest {
 
     @ParameterizedTest
     @MethodSource("changes")
-    void aGroupKeepsItsServicesWhateverElseOfItChanges(UnaryOperator<GroupDefinition> change) {
+    void otherGroupChangesPreserveServices(UnaryOperator<GroupDefinition> change) {
         assertThat(change.apply(BARE.withServices(List.of(SCRUB))).services()).containsExactly(SCRUB);
     }
 

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class AutomaticMacTest {
     @Test
-    void isTheSameForEverAndOnEveryMember() {
+    void isStableAndIndependentOfMemberOrder() {
         // a change of this value would change the MAC of groups that exist
         assertThat(AutomaticMac.of("g1", "fo0", List.of("a", "b"))).hasToString("02:1a:92:9b:a2:12");
         assertThat(AutomaticMac.of("g1", "fo0", List.of("b", "a")))

@@ -21,7 +21,7 @@ class IscsiTargetTest {
     }
 
     @Test
-    void itsNameForInitiatorsIsMadeOfItsGroupsAndItsOwn() {
+    void derivesTheDefaultIqnFromGroupAndTarget() {
         assertThat(target(List.of(LUN)).iqn()).isEqualTo("iqn.2024-07.internal.simple-failover:g-1:vm");
     }
 
@@ -38,7 +38,7 @@ class IscsiTargetTest {
                 "iqn.2024-07.",
                 "eui.02004567a425678d"
             })
-    void whatIsNoQualifiedNameIsRefusedAsATargets(String text) {
+    void rejectsAMalformedIqn(String text) {
         assertThatThrownBy(() -> IscsiTarget.iqn(text))
                 .isInstanceOf(Invalid.class)
                 .hasMessageContaining('"' + text + '"');
@@ -57,7 +57,7 @@ class IscsiTargetTest {
     }
 
     @Test
-    void twoDisksOfOneNumberAndWrongDisksAreRefused() {
+    void rejectsDuplicateAndInvalidLuns() {
         assertThatThrownBy(() -> target(List.of(LUN, LUN)))
                 .isInstanceOf(Invalid.class)
                 .hasMessageContaining("LUN \"1\"");
@@ -73,7 +73,7 @@ class IscsiTargetTest {
     }
 
     @Test
-    void aChapUserIsAlsoAFilesName() {
+    void aChapUserMustBeASafeFileName() {
         assertThat(IscsiTarget.user("iqn.1998-01.com.vmware:esx-1")).isEqualTo("iqn.1998-01.com.vmware:esx-1");
         for (String wrong : List.of("", ".", "..", "a/b", "a,password=x", "a b", "x".repeat(201))) {
             assertThatThrownBy(() -> IscsiTarget.user(wrong)).hasMessageContaining("CHAP user \"" + wrong + "\"");
@@ -81,7 +81,7 @@ class IscsiTargetTest {
     }
 
     @Test
-    void namesAndAddressesOfThoseWhoMayComeAreNotMixed() {
+    void rejectsInitiatorNamesCombinedWithClientAddresses() {
         assertThatThrownBy(() -> new IscsiTarget(
                         "vm",
                         IscsiTarget.iqn("g1", "vm"),
@@ -95,7 +95,7 @@ class IscsiTargetTest {
     }
 
     @Test
-    void aGroupThatWasStoredBeforeThereWereTargetsHasNoneAndIsWrittenAsItWas() {
+    void aGroupWithoutTargetsKeepsItsStoredForm() {
         GroupDefinition bare = new GroupDefinition("g1", 3, "a", List.of("a", "b"), List.of(), List.of(), List.of());
         String stored = Json.text(bare);
         assertThat(stored).doesNotContain("targets");
@@ -119,7 +119,7 @@ class IscsiTargetTest {
 
     @ParameterizedTest
     @MethodSource("changes")
-    void aGroupKeepsItsTargetsWhateverElseOfItChanges(UnaryOperator<GroupDefinition> change) {
+    void otherGroupChangesPreserveTargets(UnaryOperator<GroupDefinition> change) {
         List<IscsiTarget> targets = List.of(target(List.of(LUN)));
         GroupDefinition bare = new GroupDefinition("g1", 3, "a", List.of("a", "b"), List.of(), List.of(), List.of());
         assertThat(change.apply(bare.withTargets(targets)).targets()).isEqualTo(targets);
