@@ -5,22 +5,22 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
 /**
- * Makes one kind of thing true on this host. All methods block, end within the call's deadline, and are idempotent; they
- * are called on a dispatcher for blocking work, several at once for different resources, never twice at once for one.
+ * Manages one kind of resource on this host. All methods block, meet the call's deadline and are idempotent. They run
+ * on a dispatcher for blocking work: concurrently for different resources, but never for the same one.
  */
 public interface Adapter<R extends Resource> {
     Class<R> kind();
 
-    /** What this host lacks for it: missing tools (with the package), rights, kernel features. Empty if it can work. */
+    /** The tools, privileges and kernel features that this adapter needs and the host lacks. */
     List<Lack> lacks();
 
     /**
-     * What is true now. Changes nothing. The outcome of two calls is equal if nothing changed between them: no times,
-     * no counters, no process ids.
+     * Reads the resource's state without changing it. An unchanged resource must give an equal result, so the facts
+     * contain no times, counters or process ids.
      */
     Facts inspect(R resource, Call call) throws HostException;
 
-    /** Whether {@code facts}, as {@link #inspect} found them, are what {@link #apply} brings about. */
+    /** Whether these facts from {@link #inspect} show the state that {@link #apply} establishes. */
     boolean holds(R resource, Facts facts);
 
     /**
@@ -29,15 +29,15 @@ public interface Adapter<R extends Resource> {
      */
     default void warmUp(R resource) throws HostException {}
 
-    /** Makes it so, from whatever is true before, also after an earlier apply that was cut off anywhere. */
+    /** Establishes the desired state from any prior state, including that of an interrupted apply. */
     void apply(R resource, Call call) throws HostException;
 
-    /** Puts back what {@code before} says (an {@link #inspect} from before the first apply), from whatever is true now. */
+    /** Restores {@code before}, the result of {@link #inspect} before the first apply, from any current state. */
     void revert(R resource, Facts before, Call call) throws HostException;
 
     /**
-     * What an agent does about what is applied for as long as it lives; told again and again while it {@link #holds}, since a
-     * former agent may have applied it. By default nothing.
+     * Maintains an applied resource while the agent runs. Called repeatedly while the resource {@link #holds}, because
+     * a previous agent process may have applied it. Does nothing by default.
      */
     default void keep(R resource, Call call) throws HostException {}
 }

@@ -4,12 +4,12 @@ import java.time.Duration;
 import java.util.function.Consumer;
 
 /**
- * The frame of one call of an adapter.
+ * The context of one adapter call.
  *
- * @param tag put into the environment of every command that it starts ({@code SFO_STEP}), so that a restarted agent finds
- *     and ends what is left of it; {@code saga/step}
- * @param deadlineNanos on {@link System#nanoTime()}'s clock
- * @param progress told short lines for people while it works
+ * @param tag {@code saga/step}; passed to every command as {@code SFO_STEP}, so that a restarted agent can find and end
+ *     leftover processes
+ * @param deadlineNanos on the clock of {@link System#nanoTime()}
+ * @param progress receives short progress messages for the operator
  */
 public record Call(String tag, long deadlineNanos, Consumer<String> progress) {
     public static Call within(Duration limit) {
@@ -20,25 +20,25 @@ public record Call(String tag, long deadlineNanos, Consumer<String> progress) {
         return new Call(tag, System.nanoTime() + limit.toNanos(), line -> {});
     }
 
-    /** The same, with no more than so much time. */
+    /** This call with a deadline no later than {@code limit} from now. */
     public Call atMost(Duration limit) {
         return left().compareTo(limit) <= 0 ? this : new Call(tag, System.nanoTime() + limit.toNanos(), progress);
     }
 
     /**
-     * The same, with another second for each of these requests. It is for a series that ends at the first request that times
-     * out, so that a slow server is waited for while it answers.
+     * Extends the deadline by one second per request, so that a slow server has time as long as it answers. The series
+     * must end at the first request that times out.
      */
     public Call forSeriesOf(int requests) {
         return new Call(tag, deadlineNanos + Duration.ofSeconds(requests).toNanos(), progress);
     }
 
-    /** What is left; never negative. */
+    /** The time until the deadline; never negative. */
     public Duration left() {
         return Duration.ofNanos(Math.max(0, deadlineNanos - System.nanoTime()));
     }
 
-    /** @throws HostException if nothing is left */
+    /** @throws HostException if the deadline has passed */
     public void check(String doing) throws HostException {
         if (left().isZero()) {
             throw new HostException("timed out while " + doing);

@@ -1,18 +1,26 @@
 package sfo.ops.api;
 
-/** Switches other appliances off, and asks whether they are. Each call ends within the time that the settings allow. */
+/** Powers peers off and queries their power state. Each call ends within the configured timeout. */
 public interface FenceDevices {
     /**
-     * What a device said.
+     * A fence device's response.
      *
-     * @param off whether the appliance is off: only if the device said so when it was asked
-     * @param detail for people: its words, without secrets
+     * @param off true only if a status query reported the appliance as off
+     * @param detail the device's output, without secrets
      */
     record Finding(boolean off, String detail) {}
 
-    /** Asks, and switches nothing. @throws HostException if no device answers whether the appliance is on or off */
+    /**
+     * Queries the power state without changing it.
+     *
+     * @throws HostException if no device reports the state
+     */
     Finding ask(String appliance) throws HostException;
 
-    /** Switches off, then asks: what was switched counts for nothing. @throws HostException as {@link #ask} */
+    /**
+     * Powers the appliance off, then queries the state. Only that query decides the result.
+     *
+     * @throws HostException as for {@link #ask}
+     */
     Finding switchOff(String appliance) throws HostException;
 }

@@ -1,6 +1,6 @@
 package sfo.ops.api;
 
-/** The host did not do what was asked. The message says what failed, on what evidence, and what to do next. */
+/** An operation on the host failed. The message gives the failure, the evidence and the next step. */
 public class HostException extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -6,16 +6,19 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
-/** Looks for signs of life on the wire, several times over a few hundred milliseconds, never with a failover MAC. */
+/**
+ * Tests whether addresses respond, with several probes over a few hundred milliseconds. Never sends from a failover
+ * MAC.
+ */
 public interface LifeProbe {
     /**
-     * What came of probing one address.
+     * The result of probing one address.
      *
-     * @param device the NIC that leads to it; empty if none does
+     * @param device the NIC through which the address is reached; empty if there is none
      * @param carrier whether that NIC has carrier
-     * @param answered whether anything answered: ARP or neighbour discovery, or ICMP echo
-     * @param sent how long ago the address last sent anything while it was being listened for; empty if it did not
-     * @param detail for people: what was sent, what came back, from which MAC
+     * @param answered whether ARP, neighbour discovery or ICMP echo got a reply
+     * @param sent the age of the last packet seen by {@link LifeProbe#listen}; empty if there was none
+     * @param detail the probes, the replies and their source MAC, for the operator
      */
     record Finding(
             InetAddress address,
@@ -29,9 +32,9 @@ public interface LifeProbe {
     List<Finding> probe(List<InetAddress> addresses, Optional<String> device, Call call) throws HostException;
 
     /**
-     * From now on notes what comes from an address by itself, for {@link Finding#sent}.
+     * Starts to record unsolicited traffic from an address, for {@link Finding#sent}.
      *
-     * @param over asked now and then, on any thread, whether that can end; it must not block
+     * @param over polled on any thread, and returns true to stop listening; must not block
      */
     default void listen(Finding to, BooleanSupplier over) {}
 }

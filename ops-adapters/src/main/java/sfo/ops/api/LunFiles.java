@@ -5,20 +5,20 @@ import java.util.Optional;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
 
-/** The files below LUNs, on volumes that are mounted here. Made once, when an operator says so, and never by a plan. */
+/** Manages the backing files of LUNs on mounted volumes. Only an operator's command creates one; a plan never does. */
 public interface LunFiles {
     /**
-     * Makes it with all of its space taken, so that no initiator meets a full volume in the middle of its file system.
+     * Creates the file fully allocated, so that a full volume does not fail an initiator's writes.
      *
-     * @return false if a file of that size was there already, which is left as it is
-     * @throws HostException if one of another size is there, or there is no room; then nothing is left
+     * @return false if a file of that size exists, which is left unchanged
+     * @throws HostException if a file of another size exists or space is short; no partial file remains
      */
     boolean make(String group, Lun lun, Call call) throws HostException;
 
     /**
-     * Keeps the secret of the target's CHAP user with each of its disks.
+     * Stores the target's CHAP secret on the volume of each of its LUNs.
      *
-     * @param secret a file with it; empty if it is there already, with one of the disks
+     * @param secret a file that contains the secret; empty to use the secret already stored for one of the LUNs
      */
     void keepSecret(String group, IscsiTarget target, Optional<Path> secret) throws HostException;
 
@@ -31,6 +31,6 @@ public interface LunFiles {
         throw new HostException("this host cannot grow LUNs");
     }
 
-    /** Removes one that was made in vain. */
+    /** Removes a newly created file after the change that needed it has failed. */
     void remove(String group, Lun lun, Call call) throws HostException;
 }

@@ -25,7 +25,7 @@ final class MissingDirectories {
 
     /** Does not follow symbolic links, which a client may have put on the volume. */
     static void create(List<Share> shares, Function<String, Path> mountPoints) throws HostException {
-        // A writable share decides about a directory that it has in common with a read-only one.
+        // If a writable and a read-only share have the same directory, the writable one determines its mode.
         for (Share share :
                 shares.stream().sorted(Comparator.comparing(Share::readOnly)).toList()) {
             Path directory = mountPoints.apply(share.volume());

@@ -10,7 +10,7 @@ import sfo.protocol.control.Views;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.plan.Resource;
 
-/** The host of an agent that only votes: nothing of it is offered, and nothing ever touched. */
+/** The host of a witness. It offers no resources and changes nothing. */
 public final class NoHost implements Host {
     private static final String WHY = "this agent is a witness: it only votes and does not manage resources";
 

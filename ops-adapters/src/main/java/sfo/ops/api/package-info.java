@@ -1,4 +1,4 @@
-/** What an adapter is: inspect, apply, revert, each idempotent and bounded in time. Knows the protocol's plan; no actors. */
+/** The interfaces of hosts and adapters. Adapter calls are idempotent and have a deadline. Does not depend on Akka. */
 @NullMarked
 package sfo.ops.api;
 

@@ -8,8 +8,8 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
 /**
- * What every adapter promises, whatever it makes true. A subclass gives the adapter and a resource that does not hold yet
- * on the host that it set up; each test begins and ends with the same facts.
+ * The tests that every adapter must pass. A subclass provides the adapter and a resource that is not yet applied. Each
+ * test restores the initial facts.
  */
 public abstract class AdapterContract<R extends Resource> {
     protected abstract Adapter<R> adapter();
@@ -19,7 +19,7 @@ public abstract class AdapterContract<R extends Resource> {
     /** Leaves the host somewhere in the middle of an apply, as a kill of the agent there would. */
     protected abstract void halfApply() throws Exception;
 
-    /** Takes away something of what was applied, behind the adapter's back. */
+    /** Removes part of the applied resource without using the adapter. */
     protected abstract void takeAway() throws Exception;
 
     protected Call call() {
@@ -45,7 +45,7 @@ public abstract class AdapterContract<R extends Resource> {
     }
 
     @Test
-    void whereNothingWasAppliedNothingIsLackingAndNothingChanges() throws Exception {
+    void inspectAndRevertChangeNothingBeforeAnApply() throws Exception {
         assertThat(adapter().lacks()).isEmpty();
         Facts before = inspect();
         assertThat(inspect()).isEqualTo(before);
@@ -54,7 +54,7 @@ public abstract class AdapterContract<R extends Resource> {
     }
 
     @Test
-    void appliedTwiceAndRevertedTwiceIsOnceAndMayBeginAgain() throws Exception {
+    void applyAndRevertAreIdempotentAndRepeatable() throws Exception {
         Facts before = inspect();
         apply();
         Facts applied = inspect();
@@ -67,7 +67,7 @@ public abstract class AdapterContract<R extends Resource> {
     }
 
     @Test
-    void anApplyThatWasCutOffIsCompletedByTheNext() throws Exception {
+    void completesAnInterruptedApply() throws Exception {
         Facts before = inspect();
         halfApply();
         apply();
@@ -75,14 +75,14 @@ public abstract class AdapterContract<R extends Resource> {
     }
 
     @Test
-    void anApplyThatWasCutOffIsUndone() throws Exception {
+    void revertsAnInterruptedApply() throws Exception {
         Facts before = inspect();
         halfApply();
         revert(before);
     }
 
     @Test
-    void whatAForeignHandTookAwayIsMissedAndMadeGoodAgainOrLeftAway() throws Exception {
+    void detectsExternalRemovalAndStillAppliesAndReverts() throws Exception {
         Facts before = inspect();
         apply();
         takeAway();

@@ -14,7 +14,7 @@ import sfo.ops.exec.Exec;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
-/** What an adapter that works by commands promises besides, whatever these do. */
+/** Further tests for adapters that run commands, which may be missing, print garbage or hang. */
 public abstract class CommandsContract<R extends Resource> extends AdapterContract<R> {
     private static final List<String> MISSING = List.of("/nowhere/command");
     private static final List<String> GARBAGE = List.of("printf", "{\\377\\000\\tsegfault at 0\\n");
@@ -22,7 +22,7 @@ public abstract class CommandsContract<R extends Resource> extends AdapterContra
 
     private volatile UnaryOperator<List<String>> started = argv -> argv;
 
-    /** For the adapter to work with. */
+    /** The adapter must use this, so that the tests can replace its commands. */
     protected final Exec exec = new Exec(argv -> started.apply(argv));
 
     @FunctionalInterface
@@ -31,7 +31,7 @@ public abstract class CommandsContract<R extends Resource> extends AdapterContra
     }
 
     @Test
-    void whereverACommandIsMissingTheNextRevertUndoesWhatWasDone() throws Exception {
+    void revertsAfterAnyCommandOfAnApplyIsMissing() throws Exception {
         Facts before = inspect();
         for (int good = 0; fails(good, MISSING, this::applied, this::holds, call()); good++) {
             revert(before);
@@ -41,7 +41,7 @@ public abstract class CommandsContract<R extends Resource> extends AdapterContra
 
     /** The agent is killed again and again. */
     @Test
-    void anUndoOfAnApplyThatWasCutOffGetsThereInTheEndHoweverOftenItIsCutOffToo() throws Exception {
+    void aRepeatedlyInterruptedRevertEventuallyCompletes() throws Exception {
         Facts before = inspect();
         halfApply();
         Act reverted = call -> adapter().revert(resource(), before, call);
@@ -52,9 +52,9 @@ public abstract class CommandsContract<R extends Resource> extends AdapterContra
         revert(before);
     }
 
-    /** Each goes on where the one before it ended. */
+    /** Each attempt continues from the state that the previous one left. */
     @Test
-    void anApplyWhoseCommandsPrintGarbageEachTimeALaterOneGetsThereInTheEnd() throws Exception {
+    void applyEventuallyCompletesAfterCommandsPrintGarbage() throws Exception {
         Facts before = inspect();
         int good = 0;
         while (fails(good, GARBAGE, this::applied, this::holds, call())) {
@@ -64,7 +64,7 @@ public abstract class CommandsContract<R extends Resource> extends AdapterContra
     }
 
     @Test
-    void oneThatHangsIsEndedWhenItsTimeIsUpAndARevertThatFailsIsMadeUpForByTheNext() throws Exception {
+    void hungCommandsTimeOutAndAFailedRevertCanBeRepeated() throws Exception {
         Facts before = inspect();
         fails(0, HUNG, this::applied, this::holds, briefly());
         apply();
@@ -85,9 +85,10 @@ public abstract class CommandsContract<R extends Resource> extends AdapterContra
     }
 
     /**
-     * Whether a command fails in an act; then it is named, unless all is as wished without it.
+     * Runs the action, and returns whether a command failed. The action must either name that command in its error or
+     * reach the desired state.
      *
-     * @param good how many work before; of all later ones none does, as if the agent had been killed there
+     * @param good how many commands succeed before all later ones fail, as if the agent had been killed
      */
     private boolean fails(int good, List<String> instead, Act act, Callable<Boolean> wished, Call call)
             throws Exception {
