@@ -1,6 +1,6 @@
 #!/bin/sh
 # build.sh DIRECTORY
-# Compiles the libraries that are preloaded into a group's servers. Maven packs them into the module's jar.
+# Compiles the libraries that are preloaded into a group's servers, and the backing guard. Maven packs them into the module's jar.
 set -eu
 command -v gcc >/dev/null || {
     echo "the build needs a C compiler; on Debian, run: apt-get install gcc libc6-dev" >&2
@@ -13,3 +13,5 @@ for source in "${0%/*}"/*.c; do
     gcc -std=gnu11 -O2 -Wall -Wextra -Werror -U_FORTIFY_SOURCE -fstack-protector-strong -fPIC -shared -s \
         -Wl,-z,relro,-z,now -o "$1/${name%.c}.so" "$source"
 done
+gcc -std=gnu11 -O2 -Wall -Wextra -Werror -fstack-protector-strong -fPIE -pie -s \
+    -Wl,-z,relro,-z,now -o "$1/backing-guard" "${0%/*}/programs/backing-guard.c"

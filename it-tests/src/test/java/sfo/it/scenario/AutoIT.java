@@ -7,12 +7,8 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.NavigableMap;
@@ -28,6 +24,7 @@ import sfo.agent.lab.HostDump;
 import sfo.agent.lab.Lab;
 import sfo.agent.lab.NamespaceLab;
 import sfo.agent.lab.Sfo;
+import sfo.it.harness.BitRot;
 import sfo.it.harness.Labs;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
@@ -159,9 +156,7 @@ class AutoIT {
 
     private void whatADiskChangedByItselfIsFoundAndCopiedAgain() throws Exception {
         Path replica = lab.folder().resolve("b/data/mirror/volumes/demo/tank.img");
-        try (FileChannel disk = FileChannel.open(replica, StandardOpenOption.WRITE)) {
-            disk.write(ByteBuffer.wrap("rot".getBytes(StandardCharsets.UTF_8)), 150 << 20);
-        }
+        inside("b", BitRot.of("printf rot | dd of=" + replica + " bs=1M seek=150 conv=notrunc"));
         Exec.Output different = lab.sfo("a", LIMIT, List.of("auto", "run", "demo", "weekly"));
         assertThat(different.exit()).as("%s", different).isEqualTo(5);
         assertThat(said(different)).contains("1 blocks differ, at byte 157286400", "sfo cdp resync tank");

@@ -53,7 +53,7 @@ class DoneOrUndoneIT extends LabStories {
     /** The others only look: what they look for may be so after all. */
     private static final Set<String> LET_PASS = Set.of("free-address", "answering-shares", "answering-targets", TOLD);
 
-    private static final String REPLICA = "1 qemu-storage-da";
+    private static final Set<String> REPLICA = Set.of("1 qemu-storage-da", "1 sfo-watch");
 
     /** What the plan would lack a step for. */
     @BeforeEach
@@ -315,7 +315,7 @@ class DoneOrUndoneIT extends LabStories {
                     // for it
                     Stream.of(before, after)
                             .flatMap(dump -> dump.values().stream())
-                            .forEach(lines -> lines.remove(REPLICA));
+                            .forEach(lines -> lines.removeAll(REPLICA));
                 }
                 assertUndone(round.failover(), before, after);
                 assertThat(speakers.answers("b")).isEmpty();

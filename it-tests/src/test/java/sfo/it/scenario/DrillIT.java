@@ -15,6 +15,7 @@ import sfo.agent.lab.Lab;
 import sfo.agent.lab.Sfo;
 import sfo.agent.lab.Workload;
 import sfo.it.bench.ServedGroup;
+import sfo.it.harness.BitRot;
 import sfo.it.harness.Labs;
 import sfo.ops.exec.Exec;
 import sfo.testing.HostTest;
@@ -113,9 +114,10 @@ class DrillIT {
                 // The directory's only block is destroyed on the replica alone.
                 site.sh(
                         "b",
-                        "replica=$(find " + site.lab.folder().resolve("b/data")
-                                + " -name 'tank*' -size +200M); block=$(debugfs -c -R 'bmap /victim 0' $replica)\n"
-                                + "size=$(dumpe2fs -h $replica | sed -n 's/^Block size: *//p'); test $block -gt 0; dd if=/dev/urandom of=$replica bs=$size seek=$block count=1 conv=notrunc,fsync");
+                        BitRot.of(
+                                "replica=$(find " + site.lab.folder().resolve("b/data")
+                                        + " -name 'tank*' -size +200M); block=$(debugfs -c -R 'bmap /victim 0' $replica)\n"
+                                        + "size=$(dumpe2fs -h $replica | sed -n 's/^Block size: *//p'); test $block -gt 0; dd if=/dev/urandom of=$replica bs=$size seek=$block count=1 conv=notrunc,fsync"));
                 Exec.Output corrupt = site.type("b", "drill demo");
                 assertThat(corrupt.exit()).as("%s", corrupt).isEqualTo(4);
                 assertThat(corrupt.out()).contains("the replica is damaged");

@@ -91,7 +91,10 @@ class EverydayChangesIT extends AdminScenario {
             // A change can fail, for example on a full volume.
             shell(active, "cd " + TANK + "; (" + script + ") || true; sync -f .");
         }
-        shell(active, "truncate -s +" + random.nextInt(3) + "M " + image(active));
+        int extra = random.nextInt(3);
+        if (extra > 0) {
+            shell(active, "truncate -s +" + extra + "M " + image(active));
+        }
     }
 
     /** Repairs the change only if {@code question}, typed on b, objects to it. */

@@ -24,6 +24,7 @@ import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Native;
 import sfo.ops.volume.fs.CreatedDirectories;
+import sfo.ops.volume.fs.LoopDevices;
 import sfo.ops.volume.fs.Mounts;
 import sfo.protocol.model.Volume;
 
@@ -57,7 +58,6 @@ public record Backing(Path path, Volume volume) {
         } catch (IOException e) {
             throw new HostException("cannot inspect " + path + ": " + e.getMessage(), e);
         }
-        needFree();
     }
 
     /** The signatures on a device, for people; empty if it has none. */
@@ -158,16 +158,28 @@ public record Backing(Path path, Volume volume) {
 
     /** Past its mirror nobody may write it, as a distribution does that mounts at boot what its fstab names. */
     public void needFree() throws HostException {
-        boolean used;
-        try {
-            used = isDevice() ? Native.isUsed(path) : !Mounts.of(path).isEmpty();
-        } catch (IOException e) {
-            throw new HostException("cannot determine what is using " + path + ": " + e.getMessage(), e);
-        }
-        if (used) {
+        if (isUsed()) {
             throw new HostException(
                     "the backing storage of volume " + volume.name() + ", " + path
                             + ", is in use by this host, bypassing the mirror; unmount it (see: lsblk) and remove it from the boot configuration, such as /etc/fstab");
+        }
+    }
+
+    /** Whether the device is claimed exclusively, or the file is mounted or has a writable loop device. */
+    public boolean isUsed() throws HostException {
+        try {
+            return isDevice() ? Native.isUsed(path) : !Mounts.of(path).isEmpty() || hasWritableLoop();
+        } catch (IOException e) {
+            throw new HostException("cannot determine what is using " + path + ": " + e.getMessage(), e);
+        }
+    }
+
+    public boolean hasWritableLoop() throws HostException {
+        try {
+            return Files.isRegularFile(path)
+                    && LoopDevices.over(path.toRealPath()).stream().anyMatch(LoopDevices::isWritable);
+        } catch (IOException e) {
+            throw new HostException("cannot resolve " + path + ": " + e.getMessage(), e);
         }
     }
 

@@ -155,6 +155,17 @@ public enum ReasonCode {
             "A backing is missing, too small, in use or not empty",
             "Choose another disk, erase it with `--wipe`, or use its data with `--keep-data`",
             Weight.BLOCKS),
+    BACKING_CHANGED(
+            Area.STORAGE,
+            "A backing was changed outside the mirror, for example by mounting it",
+            "A replica is resynchronised automatically. For the active appliance's backing, run `sfo move` to discard the change or `sfo cdp resync` to keep it",
+            Weight.LOSSY,
+            Weight.WARNS),
+    BACKING_UNPROTECTED(
+            Area.STORAGE,
+            "The agent cannot lock or watch a backing",
+            "Fix the cause that the message names. Do not mount the backing",
+            Weight.WARNS),
     CONVERSION_UNFINISHED(
             Area.STORAGE,
             "A volume is defined with DRBD, but the built-in mirror still serves it",

@@ -38,6 +38,18 @@ public final class ReplicaRules {
                 && replica.sync() == MirrorState.Sync.REPLICATING;
     }
 
+    /**
+     * Whether a replica of the built-in mirror is outdated although it is on the primary's current link. Its backing has been
+     * changed, and the next link compares the copies.
+     */
+    public static boolean needsNewLink(Volume volume, MirrorState primary, List<MirrorState> reported) {
+        return volume.kind() instanceof VolumeKind.BuiltIn
+                && reported.stream()
+                        .anyMatch(replica -> replica.volume().equals(primary.volume())
+                                && replica.link().equals(primary.link())
+                                && replica.sync() == MirrorState.Sync.OUTDATED);
+    }
+
     /** Whether an appliance has no record of the volume, as after a reinstallation. */
     public static boolean isMissing(MirrorState replica) {
         return replica.sync() == MirrorState.Sync.NEW && replica.since().isEmpty();

@@ -29,6 +29,16 @@ public final class LoopDevices {
         return found;
     }
 
+    public static boolean isWritable(Path loop) {
+        try {
+            return Files.readString(Path.of("/sys/block/" + loop.getFileName() + "/ro"))
+                    .strip()
+                    .equals("0");
+        } catch (IOException removed) {
+            return false;
+        }
+    }
+
     private static boolean reads(Path loop, Path file) {
         try {
             return Files.readString(loop.resolve("loop/backing_file")).strip().equals(file.toString());

@@ -172,14 +172,18 @@ final class BackingGuard {
     }
 
     private void needOpenByDaemon() throws HostException {
+        if (!isOpenByDaemon() && side.coreDaemon.running()) {
+            throw new HostException(path() + " is no longer the disk that volume " + side.name + " has open");
+        }
+    }
+
+    boolean isOpenByDaemon() throws HostException {
         OptionalLong pid = side.coreDaemon.pid();
         if (pid.isEmpty()) {
-            return;
+            return false;
         }
         try (Stream<Path> descriptors = Files.list(Path.of("/proc/" + pid.getAsLong() + "/fd"))) {
-            if (descriptors.noneMatch(this::isBacking)) {
-                throw new HostException(path() + " is no longer the disk that volume " + side.name + " has open");
-            }
+            return descriptors.anyMatch(this::isBacking);
         } catch (IOException e) {
             throw new HostException("cannot list the open files of volume " + side.name + ": " + e.getMessage(), e);
         }

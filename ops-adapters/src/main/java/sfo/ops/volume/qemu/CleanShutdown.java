@@ -48,6 +48,7 @@ final class CleanShutdown {
         }
         try (FileChannel disk = FileChannel.open(backing.path())) {
             disk.force(true);
+            side.protection.changes.seal(backing.path(), call);
             Durable.write(file, session(record));
         } catch (IOException e) {
             throw new HostException("cannot record the clean shutdown in " + file + ": " + e.getMessage(), e);

@@ -67,9 +67,9 @@ final class CoreDaemon {
         return keys;
     }
 
-    /** The command line of a daemon for this backing, which must exist and be unused. */
+    /** The command line of a daemon for this backing. */
     static List<String> arguments(Backing backing, boolean reserved) throws HostException {
-        backing.needOpenable();
+
         return arguments(
                 backing.path(),
                 backing.isDevice(),

@@ -164,7 +164,8 @@ record OlderCopy(Exec exec, QemuVolume side, Backing backing, Path folder) {
                 "-b",
                 backing.path().toAbsolutePath().toString(),
                 image);
-        exec.need(patient, "qemu-img", "commit", "-q", "-d", "-f", "qcow2", image);
+        side.protection.write(
+                backing, patient, () -> exec.need(patient, "qemu-img", "commit", "-q", "-d", "-f", "qcow2", image));
         MirrorRecord record = side.needRecord();
         side.save(record.was(record.role(), Sync.OUTDATED, record.since(), record.boot()));
         drop(patient);

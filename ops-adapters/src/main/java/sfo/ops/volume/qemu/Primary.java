@@ -138,6 +138,9 @@ final class Primary {
             next = next.as(Role.PRIMARY, Sync.SYNCING, next.sync() == Sync.SOLO ? next.since() : side.lastAlive(next));
         }
         side.save(next);
+        if (compares || (!equal && since.isEmpty())) {
+            side.protection.changes.reset();
+        }
         if (since.isPresent()) {
             Optional<Differences> differences = compares
                     ? Optional.of(new Differences(mirror.backing(side.group, volume), other))

@@ -145,7 +145,9 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
                     .of(volume));
             if (equalToReplica) {
                 mirror.startCore(side, volume, call);
-                side.core.addBitmap(QemuVolume.bitmap(record.session()), call);
+                if (!side.protection.needsComparison()) {
+                    side.core.addBitmap(QemuVolume.bitmap(record.session()), call);
+                }
             }
             serve(side, volume, call);
         });

@@ -45,10 +45,17 @@ final class Provisioning {
             throw new HostException(
                     "volume " + side.name + " is in use on this appliance, so its backing storage cannot be replaced");
         }
-        backing.check();
-        needNoOtherVolume(mirror, side, backing.path());
+        needUsable();
         if (!wipe) {
             needEmpty(call);
+        }
+    }
+
+    private void needUsable() throws HostException {
+        backing.check();
+        needNoOtherVolume(mirror, side, backing.path());
+        if (Files.exists(backing.path())) {
+            side.protection.needOpenable(backing);
         }
     }
 
@@ -62,7 +69,7 @@ final class Provisioning {
         }
     }
 
-    /** The storage daemon does not open a device exclusively, so the kernel cannot tell. */
+    /** Also finds a volume whose backing is a file, or is not held at present. */
     static void needNoOtherVolume(QemuMirror mirror, QemuVolume side, Path path) throws HostException {
         for (RecordFile other : RecordFile.all(mirror.records())) {
             if (other.group.equals(side.group) && other.volume.equals(side.name)) {
@@ -94,8 +101,10 @@ final class Provisioning {
             return;
         }
         check(false, call);
+        side.protection.changes.stopWatching();
         side.coreDaemon.end(call);
         side.save(MirrorRecord.fresh(side.group, volume));
+        side.protection.end(call);
         guard.forget();
         mirror.keepMarker(side).clear();
         try {
@@ -131,8 +140,7 @@ final class Provisioning {
         if (side.record().isPresent()) {
             guard.verify(call);
         } else {
-            backing.check();
-            needNoOtherVolume(mirror, side, backing.path());
+            needUsable();
             guard.needVolume(call);
         }
     }

@@ -50,6 +50,9 @@ final class QemuExistingVolumes implements ExistingVolumes {
                     label.map(pool -> new ExistingData.Pool(pool.name(), pool.onDevice())));
         }
         Provisioning.needNoOtherVolume(mirror, side, device);
+        if (side.protection.device.holds(device)) {
+            side.protection.device.release(call); // left by an interrupted creation
+        }
         // The volume's own directory may not exist yet, and a refusal must not leave it behind.
         Path probe = side.folder().resolveSibling(side.folder().getFileName() + "@probe");
         Mounts.unmount(mirror.exec(), probe, call); // left by an agent that was killed
@@ -89,6 +92,7 @@ final class QemuExistingVolumes implements ExistingVolumes {
             }
             // The marker comes first: a record without it would allow the backing to be deleted.
             mirror.keepMarker(side).set();
+            side.protection.end(call);
             mirror.guard(side, volume).record(call);
             side.save(MirrorRecord.fresh(group, volume).in(Sync.SOLO, RecordStamps.now()));
         });

@@ -58,25 +58,30 @@ public record QemuGrowth(QemuMirror mirror) implements DeviceGrowth {
             mirror.guard(side, volume.withBytes(current.bytes())).verify(call);
             Backing backing = mirror.backing(group, volume);
             long from = CoreDaemon.inWholeSectors(Math.max(current.bytes(), prepared));
-            if (!backing.isDevice()) {
-                backing.make();
-                Reservation reservation = mirror.reservation(side, volume);
-                if (reservation.isHeld()) {
-                    reservation.make(call);
-                }
-            } else if (from < volume.bytes()) {
-                mirror.exec()
-                        .need(
-                                call,
-                                "fallocate",
-                                "--zero-range",
-                                "--offset",
-                                Long.toString(from),
-                                "--length",
-                                Long.toString(volume.bytes() - from),
-                                backing.path().toString());
-            }
+            side.protection.write(backing, call, () -> extend(side, backing, from, call));
         });
+    }
+
+    private void extend(QemuVolume side, Backing backing, long from, Call call) throws HostException {
+        Volume volume = backing.volume();
+        if (!backing.isDevice()) {
+            backing.make();
+            Reservation reservation = mirror.reservation(side, volume);
+            if (reservation.isHeld()) {
+                reservation.make(call);
+            }
+        } else if (from < volume.bytes()) {
+            mirror.exec()
+                    .need(
+                            call,
+                            "fallocate",
+                            "--zero-range",
+                            "--offset",
+                            Long.toString(from),
+                            "--length",
+                            Long.toString(volume.bytes() - from),
+                            backing.path().toString());
+        }
     }
 
     @Override

@@ -4,11 +4,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
-import java.util.stream.Stream;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -26,6 +26,7 @@ import sfo.ops.volume.StorageNetwork;
 import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.fs.FileSystems;
 import sfo.ops.volume.fs.Zfs;
+import sfo.ops.volume.guard.BackingFindings;
 import sfo.ops.volume.qemu.daemon.FuseExport;
 import sfo.ops.volume.state.MarkerFile;
 import sfo.ops.volume.state.MirrorRecord;
@@ -84,6 +85,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         this.renewal = new KeyRenewal(this);
         sides.afterProbe(renewal::apply);
         sides.afterProbe(this::watchOlderCopy);
+        sides.afterProbe(this::protectBacking);
     }
 
     public String appliance() {
@@ -170,14 +172,44 @@ public final class QemuMirror implements Mirror, AutoCloseable {
 
     /** A running primary keeps its state, and so does a record of unreplicated writes: peers must still learn of those. */
     private MirrorState withBacking(MirrorState state, QemuVolume side, Volume volume, Call call) throws HostException {
-        Optional<String> fault =
-                side.record().flatMap(record -> guard(side, volume).fault(call));
-        if (fault.isEmpty()) {
+        if (side.record().isEmpty()) {
             return state;
+        }
+        Optional<String> fault = guard(side, volume).fault(call);
+        if (fault.isEmpty()) {
+            return withChanges(state, side, volume, call);
+        }
+        if (!side.coreDaemon.running()) {
+            side.protection.device.release(call); // The disk may have to be removed or erased.
         }
         return state.role() == Role.PRIMARY || state.sync() == Sync.SOLO
                 ? state.explainedToo(fault.get())
                 : side.needRecord().state(state.role(), Sync.FAILED, 0, fault.get());
+    }
+
+    private MirrorState withChanges(MirrorState state, QemuVolume side, Volume volume, Call call) throws HostException {
+        MirrorState described = state;
+        try {
+            side.protection.refresh(backing(side.group, volume), call);
+        } catch (HostException e) {
+            described = state.explainedToo(String.valueOf(e.getMessage()));
+        }
+        return side.protection.isChanged() ? BackingFindings.changed(side.needRecord(), described) : described;
+    }
+
+    /** Also adopts a daemon that an earlier release has started. */
+    private void protectBacking(QemuVolume side) throws HostException {
+        Optional<Volume> volume = side.record().map(MirrorRecord::volume);
+        if (volume.isPresent()) {
+            Backing backing = backing(side.group, volume.get());
+            if (side.protection.needsRefresh(backing)
+                    && guard(side, volume.get()).isOpenByDaemon()) {
+                side.protection.refresh(backing, Call.within(ANSWER));
+            }
+            if (side.protection.announceChange(backing)) {
+                sides.tell(side);
+            }
+        }
     }
 
     private MirrorState withCopies(MirrorState state, QemuVolume side, Volume volume, boolean answers, Call call)
@@ -291,12 +323,15 @@ public final class QemuMirror implements Mirror, AutoCloseable {
                 .filter(lack -> volume.hasPool())
                 .map(lack -> ReasonCode.ADAPTER_LACKS.blocks(appliance + " lacks " + lack.what(), lack.mend()));
         QemuVolume side = side(group, volume.name());
-        return Stream.of(
-                        lacking,
-                        renewal.finding(side, appliance),
-                        reservation(side, volume).finding(appliance, call))
-                .flatMap(Optional::stream)
-                .toList();
+        List<Reason> reasons = new ArrayList<>();
+        lacking.ifPresent(reasons::add);
+        renewal.finding(side, appliance).ifPresent(reasons::add);
+        reservation(side, volume).finding(appliance, call).ifPresent(reasons::add);
+        Optional<MirrorRecord> record = side.record();
+        if (record.isPresent()) {
+            reasons.addAll(side.protection.findings(record.get(), appliance, backing(group, volume)));
+        }
+        return reasons;
     }
 
     /** A pool always needs QEMU's FUSE export. Other volumes need it unless the kernel's NBD client serves them. */
@@ -357,6 +392,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
             BackingGuard guard = guard(side, volume);
             boolean ours = !keepMarker(side).isSet() && guard.fault(call).isEmpty();
             side.front.end(call);
+            side.protection.end(call);
             side.coreDaemon.end(call);
             instant().mend(side);
             older(side, volume).drop(call);
@@ -515,10 +551,9 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         if (side.coreDaemon.running() && side.core.bytes(call) < sized.bytes() && !side.core.servesFront(call)) {
             side.coreDaemon.end(call);
         }
-        side.coreDaemon.start(
-                CoreDaemon.arguments(
-                        backing(side.group, sized), reservation(side, sized).isHeld()),
-                call);
+        Backing backing = backing(side.group, sized);
+        boolean reserved = reservation(side, sized).isHeld();
+        side.protection.open(backing, call, () -> side.coreDaemon.start(CoreDaemon.arguments(backing, reserved), call));
     }
 
     String address() {

@@ -63,6 +63,7 @@ final class QemuVolume {
     final VoteHold vote;
     final MirrorJobs jobs;
     final CleanShutdown cleanShutdown;
+    final BackingProtection protection;
     final StallWatch stalls = new StallWatch();
     final RetryPause retries = new RetryPause();
     final LinkEvidence evidence = new LinkEvidence();
@@ -123,6 +124,7 @@ final class QemuVolume {
         this.core = new CoreDaemon(coreDaemon, new DaemonKeys(network.keys(), folder));
         this.jobs = new MirrorJobs(coreDaemon, network.resyncLimit());
         this.cleanShutdown = new CleanShutdown(this, records);
+        this.protection = new BackingProtection(exec, this, file);
     }
 
     /** The mirror's connection: a socket of the core daemon. */

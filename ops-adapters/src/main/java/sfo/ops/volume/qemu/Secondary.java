@@ -10,6 +10,7 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Native;
+import sfo.ops.volume.Backing;
 import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.qemu.daemon.DaemonKeys;
 import sfo.ops.volume.state.Claims;
@@ -47,6 +48,11 @@ final class Secondary {
         Claims.refuseStale(before, claim);
         before.refuseFormerDisk(mirror.appliance(), volume);
         mirror.guard(side, volume).verify(call);
+        if (!equal) {
+            Backing backing = mirror.backing(side.group, volume);
+            side.protection.needOpenable(backing);
+            side.protection.refresh(backing, call);
+        }
         side.examine(call);
         before = side.needRecord();
         if (!equal && takes(side, before, claim)) {
@@ -63,7 +69,7 @@ final class Secondary {
         }
         boolean waits = !equal && mayWait(before, volume, claim);
         String session = waits ? before.session() : RecordStamps.newSession();
-        String base = waits ? before.base() : base(before);
+        String base = waits ? before.base() : base(side, before);
         Target target = new Target(volume.name(), mirror.address(), volume.port(), export(side, claim, session, base));
         MirrorRecord next = before.of(volume).under(claim).after(Optional.empty());
         if (equal) {
@@ -86,7 +92,9 @@ final class Secondary {
     private static boolean offers(QemuVolume side, MirrorRecord record, Claim claim, Call call) throws HostException {
         return record.role() == Role.SECONDARY
                 && record.claim().equals(claim)
-                && record.target().isPresent()
+                && record.target()
+                        .filter(target -> coversEverything(target) || !side.protection.needsComparison())
+                        .isPresent()
                 && side.coreDaemon.running()
                 && side.core.servesPrimary(call)
                 && side.core.keys().holdsCurrent(DaemonKeys.SERVER);
@@ -151,6 +159,14 @@ final class Secondary {
         boolean behind = record.sync() == Sync.LOST || record.sync() == Sync.INCONSISTENT;
         side.save(record.linked(session(target), base(target).orElse(""), Optional.empty())
                 .as(Role.SECONDARY, Sync.INCONSISTENT, behind ? record.since() : RecordStamps.now()));
+        if (coversEverything(target)) {
+            side.protection.changes.reset();
+        }
+    }
+
+    /** Whether a resync to this target compares or copies the whole volume. */
+    private static boolean coversEverything(Target target) {
+        return base(target).orElse(SOME).equals(SOME);
     }
 
     private static boolean takes(QemuVolume side, MirrorRecord record, Claim claim) {
@@ -206,7 +222,7 @@ final class Secondary {
             side.save(record.as(Role.IDLE, Sync.CLEAN, RecordStamps.now()));
         } else {
             Sync sync = record.sync() == Sync.REPLICATING ? Sync.LOST : record.sync();
-            side.save(record.in(sync, RecordStamps.now()).linked("", base(record), Optional.empty()));
+            side.save(record.in(sync, RecordStamps.now()).linked("", base(side, record), Optional.empty()));
         }
         stopExport(side, call);
     }
@@ -241,9 +257,9 @@ final class Secondary {
     }
 
     /** The session that the content is from; {@link #SOME} where that is not certain, "" where there is none. */
-    private static String base(MirrorRecord before) {
+    private static String base(QemuVolume side, MirrorRecord before) {
         String session = "";
-        if (before.role() == Role.SECONDARY && before.isCertain()) {
+        if (before.role() == Role.SECONDARY && before.isCertain() && !side.protection.needsComparison()) {
             session = switch (before.sync()) {
                 case LOST, REPLICATING -> before.session().isEmpty() ? before.base() : before.session();
                 case INCONSISTENT -> before.base();

@@ -81,6 +81,25 @@ class CleanShutdownTest {
         assertThat(rig.mismatch()).isEqualTo(-1);
     }
 
+    @Test
+    void aChangeAfterACleanShutdownNeedsTheComparison() throws Exception {
+        rig.a.unmount(volume, CLAIM);
+        shutDown();
+        rig.a.kill(volume);
+        rig.exec.need(
+                call(),
+                "debugfs",
+                "-w",
+                "-R",
+                "write /bin/sh rescued",
+                rig.image("a").toString());
+        rebootAndWrite("after");
+
+        assertThat(resyncCompares()).isTrue();
+        assertThat(rig.mismatch()).isEqualTo(-1);
+        assertThat(rig.a.mirror.findings(GROUP, volume, call())).isEmpty();
+    }
+
     private void shutDown() throws HostException {
         rig.a.mirror.shutDown(GROUP, volume, call());
     }

@@ -139,10 +139,9 @@ class MirrorLinkTest {
 
     @ParameterizedTest
     @EnumSource(Mode.class)
-    void aReplicaThatLostPowerHasForSureWhatWasWrittenThroughToItsDisk(Mode mode) throws Exception {
+    void aReplicaThatLostPowerKeepsItsStateAndIsCompared(Mode mode) throws Exception {
         volume = rig.a.volume(FileSystem.EXT4, mode, LinkLoss.SOLO);
         rig.serving(volume, FIRST);
-        String session = rig.a.state(volume).link();
         Instant cut = Instant.now();
         rig.b.cutPower(volume);
 
@@ -154,7 +153,8 @@ class MirrorLinkTest {
 
         Target target = rig.b.in(() -> rig.b.mirror.openTarget(GROUP, volume, FIRST, false, call()));
         assertThat(Secondary.base(target))
-                .isEqualTo(mode == Mode.SYNCHRONOUS ? Optional.of(session) : Optional.of("?"));
+                .as("a rescue system may have changed the disk")
+                .contains(Secondary.SOME);
         assertThat(rig.b.state(volume).earlier())
                 .as("until its primary is back, it is what it was")
                 .isTrue();
@@ -188,7 +188,8 @@ class MirrorLinkTest {
             rig.a.mirror.distrust(GROUP, volume, call());
             return 0;
         });
-        rig.b.await(volume, Sync.LOST);
+        rig.b.await(volume, Sync.OUTDATED);
+        rig.b.mirror.closeTarget(GROUP, volume, false, call());
         rig.mirror(rig.a, rig.b, volume, FIRST);
         assertThat(sums(rig.b, 3, 1)).isEqualTo(sums(rig.a, 3, 1));
     }

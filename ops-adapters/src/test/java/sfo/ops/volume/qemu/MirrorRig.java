@@ -431,8 +431,23 @@ public final class MirrorRig {
                     .until(() -> state(volume).sync() == sync);
         }
 
-        /** SIGKILL of both daemons of the volume: what is in their memory is gone. */
+        /** SIGKILL of all processes of the volume: what is in their memory is gone. */
         public void kill(Volume volume) throws IOException {
+            QemuVolume side = mirror.side(GROUP, volume.name());
+            side.lock.lock();
+            try {
+                side.protection.changes.stopWatching(); // It would flush the disk.
+                side.protection.device.release(call());
+                killDaemons(volume);
+            } catch (HostException e) {
+                throw new IOException(e);
+            } finally {
+                side.lock.unlock();
+            }
+        }
+
+        /** The backing's lock and watcher survive this. */
+        void killDaemons(Volume volume) {
             QemuVolume side = mirror.side(GROUP, volume.name());
             List<StorageDaemon> daemons = List.of(side.front.daemon, side.coreDaemon);
             for (StorageDaemon daemon : daemons) {
@@ -453,6 +468,7 @@ public final class MirrorRig {
                     new StorageDaemon(exec, own, daemon, e -> {}).end(call());
                 }
                 Mounts.clearDead(exec, own.resolve("disk"), call());
+                mirror.with(GROUP, volume, side -> side.protection.end(call()));
             }
             mirror.close();
             inside.shutdownNow();

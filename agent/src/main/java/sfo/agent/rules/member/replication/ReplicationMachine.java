@@ -11,6 +11,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import sfo.agent.rules.group.ResyncRate;
 import sfo.agent.rules.member.core.Dispatch;
+import sfo.agent.rules.readiness.ReplicaRules;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
@@ -180,7 +181,13 @@ public final class ReplicationMachine {
                     Assignment active = assignment.orElseThrow();
                     Volume volume = active.group().volume(mirror.volume()).orElseThrow();
                     MirrorMessage synced = new MirrorMessage.Synced(self, group, volume, active.claim(), mirror.link());
-                    memory.unconfirmed(self, mirror).forEach(peer -> send(peer, synced));
+                    for (String peer : memory.unconfirmed(self, mirror)) {
+                        if (ReplicaRules.needsNewLink(volume, mirror, peers.getOrDefault(peer, List.of()))) {
+                            run(new MirrorTask.Drop(volume, mirror.link()));
+                        } else {
+                            send(peer, synced);
+                        }
+                    }
                 }
                 case INACTIVE, DISABLED, BLOCKED, CONNECTING, RESYNCING, REPLICATING -> {}
             }

@@ -99,6 +99,19 @@ class ReplicationMachineTest {
     }
 
     @Test
+    void restartsTheLinkOfAReplicaThatReportsItselfOutdated() {
+        Agent a = new Agent("a", Role.PRIMARY, Sync.REPLICATING);
+        MirrorState earlier = new MirrorState(
+                "files", "tank", Role.SECONDARY, CLAIM, Sync.OUTDATED, Optional.of(Sample.NOON), 0, "earlier", "");
+        a.on(new MirrorInput.PeerStates("b", List.of(earlier)));
+        assertThat(a.on(new MirrorInput.Tick()).tasks()).isEmpty();
+
+        a.on(new MirrorInput.PeerStates("b", List.of(state(Role.SECONDARY, Sync.OUTDATED))));
+        assertThat(a.last.unsettled()).isTrue();
+        assertThat(a.on(new MirrorInput.Tick()).tasks()).containsExactly(new MirrorTask.Drop(TANK, "link"));
+    }
+
+    @Test
     void leavesADisabledMirrorAlone() {
         assertThat(new Agent("a", Role.PRIMARY, Sync.SOLO, "tank").sent()).isEmpty();
     }

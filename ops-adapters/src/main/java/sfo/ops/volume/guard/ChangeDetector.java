@@ -1,0 +1,155 @@
+package sfo.ops.volume.guard;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Durable;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.state.MarkerFile;
+import sfo.ops.volume.state.RecordFile;
+
+/**
+ * Detects writes to a backing that bypass its mirror, and stores the resulting {@link Trust} beside the volume's record.
+ * While the mirror writes, a process watches for other writers. Otherwise the backing must match its {@link Stamp}.
+ */
+public final class ChangeDetector {
+    private static final Logger LOG = LoggerFactory.getLogger(ChangeDetector.class);
+    private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
+
+    /** A slower disk is compared instead. */
+    private static final Duration STAMPING = Duration.ofSeconds(5);
+
+    private final Exec exec;
+    private final Path stampFile;
+    private final MarkerFile changed;
+    private final MarkerFile unverified;
+    private final GuardProcess watcher;
+
+    /** @param run the directory for the watcher's pid file */
+    public ChangeDetector(Exec exec, RecordFile record, Path run) {
+        this.exec = exec;
+        stampFile = record.sibling("stamp").toAbsolutePath();
+        changed = new MarkerFile(
+                record.sibling("changed").toAbsolutePath(), "Another program wrote to this volume's backing.");
+        unverified = new MarkerFile(record.sibling("unverified"), "This volume's backing was unprotected for a time.");
+        watcher = new GuardProcess(exec, "watch", run);
+    }
+
+    /** For any thread. */
+    public Trust trust() {
+        if (Files.exists(changed.file())) {
+            return Trust.CHANGED;
+        }
+        return unverified.isSet() ? Trust.UNVERIFIED : Trust.UNCHANGED;
+    }
+
+    /** Never raises the trust. */
+    public void lowerTo(Trust trust) throws HostException {
+        if (trust == Trust.CHANGED) {
+            changed.set();
+        } else if (trust == Trust.UNVERIFIED) {
+            unverified.set();
+        }
+    }
+
+    /** Call once it is stored that the whole backing will be compared or copied. */
+    public void reset() throws HostException {
+        changed.clear();
+        unverified.clear();
+    }
+
+    /** False for a volume that only an earlier release has used. */
+    public boolean hasHistory() {
+        return Files.exists(stampFile);
+    }
+
+    /** Compares the backing with its stamp. The mirror must not have it open. */
+    public void inspect(Path backing, Call call) throws HostException {
+        GuardProcess.waitWhile(this::isWatching, call.atMost(STAMPING));
+        watcher.stop();
+        Trust found = Trust.UNVERIFIED;
+        try {
+            found = Stamp.parse(takeStamp(backing, call)).orElseThrow().since(read(stampFile));
+        } catch (HostException e) {
+            LOG.warn("Cannot check {} for changes, so it will be compared: {}", backing, e.getMessage());
+        }
+        lowerTo(found);
+    }
+
+    /** Stores a stamp. The mirror must not write again before {@link #unseal}. */
+    public void seal(Path backing, Call call) throws HostException {
+        store(takeStamp(backing, call));
+    }
+
+    /** Call before the mirror can write. */
+    public void unseal() throws HostException {
+        store(read(BOOT_ID));
+    }
+
+    /** Watches for other writers than this process, and seals the backing when it exits. */
+    public void watch(Path backing, long writer, Call call) throws HostException {
+        watcher.start(backing, List.of(Long.toString(writer), changed.file().toString(), stampFile.toString()), call);
+    }
+
+    public boolean isWatching() {
+        return watcher.pid().isPresent();
+    }
+
+    /** Why the watcher does not see other writers; empty if it does. */
+    public String watcherProblem() {
+        return watcher.log();
+    }
+
+    public void stopWatching() throws HostException {
+        watcher.stop();
+    }
+
+    public void forget() throws HostException {
+        watcher.stop();
+        try {
+            Durable.delete(stampFile);
+            Files.deleteIfExists(Path.of(stampFile + ".tmp")); // left by a watcher that was killed
+        } catch (IOException e) {
+            throw new HostException("cannot remove " + stampFile + ": " + e.getMessage(), e);
+        }
+        reset();
+    }
+
+    private String takeStamp(Path backing, Call call) throws HostException {
+        String line = exec.need(call.atMost(STAMPING), GuardProgram.path(), "stamp", backing.toString())
+                .strip();
+        if (Stamp.parse(line).isEmpty()) {
+            throw new HostException("backing-guard printed \"" + line + "\"; expected the stamp of " + backing);
+        }
+        return line;
+    }
+
+    private void store(String line) throws HostException {
+        try {
+            if (!read(stampFile).equals(line)) {
+                Durable.write(stampFile, (line + "\n").getBytes(StandardCharsets.US_ASCII));
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot write " + stampFile + ": " + e.getMessage(), e);
+        }
+    }
+
+    private static String read(Path file) throws HostException {
+        try {
+            return String.join(" ", Files.readAllLines(file, StandardCharsets.ISO_8859_1))
+                    .strip();
+        } catch (NoSuchFileException absent) {
+            return "";
+        } catch (IOException e) {
+            throw new HostException("cannot read " + file + ": " + e.getMessage(), e);
+        }
+    }
+}

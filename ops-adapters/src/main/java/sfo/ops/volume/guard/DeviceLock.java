@@ -1,0 +1,63 @@
+package sfo.ops.volume.guard;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+
+/**
+ * Keeps one block device open exclusively, in a process that outlives the agent. {@code mount}, {@code mkfs}, {@code fsck}
+ * and {@code wipefs} then find it busy. Ordinary reads and writes, such as a storage daemon's, still work.
+ */
+public final class DeviceLock {
+    /** Closing a disk that hangs never ends. */
+    private static final Duration CLOSE = Duration.ofSeconds(2);
+
+    private final GuardProcess process;
+
+    /** @param folder for the pid file; removing it releases the device */
+    public DeviceLock(Exec exec, Path folder) {
+        process = new GuardProcess(exec, "hold", folder);
+    }
+
+    public boolean holds(Path device) {
+        Optional<Long> pid = process.pid();
+        if (pid.isEmpty()) {
+            return false;
+        }
+        try (Stream<Path> descriptors = Files.list(Path.of("/proc/" + pid.get() + "/fd"))) {
+            return descriptors.anyMatch(descriptor -> isSame(descriptor, device));
+        } catch (IOException | UncheckedIOException exited) {
+            return false;
+        }
+    }
+
+    private static boolean isSame(Path descriptor, Path device) {
+        try {
+            return Files.isSameFile(descriptor, device);
+        } catch (IOException gone) {
+            return false;
+        }
+    }
+
+    /** Releases any other device. Throws if this one is in use. */
+    public void acquire(Path device, Call call) throws HostException {
+        if (!holds(device)) {
+            release(call);
+            process.start(device, List.of(), call);
+        }
+    }
+
+    public void release(Call call) throws HostException {
+        Optional<Long> pid = process.pid();
+        process.stop();
+        pid.ifPresent(holder -> GuardProcess.waitWhile(() -> !GuardProcess.hasExited(holder), call.atMost(CLOSE)));
+    }
+}

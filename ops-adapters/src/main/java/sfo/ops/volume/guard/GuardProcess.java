@@ -1,0 +1,103 @@
+package sfo.ops.volume.guard;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+
+/**
+ * One process of the {@link GuardProgram}. It outlives the agent, which finds it again through its pid file.
+ *
+ * @param mode the program's first argument
+ * @param folder for the pid file and the log
+ */
+record GuardProcess(Exec exec, String mode, Path folder) {
+    private static final Duration POLL = Duration.ofMillis(1);
+    private static final Duration START = Duration.ofSeconds(5);
+
+    private Path pidFile() {
+        return folder.toAbsolutePath().resolve(mode + ".pid");
+    }
+
+    private Path logFile() {
+        return folder.resolve(mode + ".log");
+    }
+
+    Optional<Long> pid() {
+        return Optional.of(read(pidFile()).strip())
+                .filter(pid -> pid.matches("\\d{1,10}"))
+                .filter(pid -> read(Path.of("/proc", pid, "cmdline")).contains("\0" + pidFile() + "\0"))
+                .map(Long::valueOf);
+    }
+
+    /** Its warnings and errors. */
+    String log() {
+        return read(logFile()).strip();
+    }
+
+    /** Replaces a running process. The protection is in effect when this returns. */
+    void start(Path backing, List<String> arguments, Call call) throws HostException {
+        stop();
+        try {
+            Files.createDirectories(folder);
+        } catch (IOException e) {
+            throw new HostException("cannot create " + folder + ": " + e.getMessage(), e);
+        }
+        List<String> argv = new ArrayList<>(List.of(
+                GuardProgram.path(),
+                mode,
+                backing.toAbsolutePath().toString(),
+                pidFile().toString()));
+        argv.addAll(arguments);
+        exec.daemon(argv, Map.of(), logFile());
+        Call starting = call.atMost(START);
+        while (pid().isEmpty()) {
+            if (log().contains("fatal: ") || starting.left().isZero()) {
+                throw new HostException("sfo-" + mode + " did not start: " + (log().isEmpty() ? "no output" : log()));
+            }
+            LockSupport.parkNanos(POLL.toNanos());
+        }
+    }
+
+    /** Kills the process without waiting for it, because it may be stuck on a failed disk. */
+    void stop() throws HostException {
+        pid().flatMap(ProcessHandle::of).ifPresent(ProcessHandle::destroyForcibly);
+        try {
+            Files.deleteIfExists(pidFile());
+            Files.deleteIfExists(logFile());
+        } catch (IOException e) {
+            throw new HostException("cannot clear " + folder + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** Waits until the condition is false, or until the call's deadline. */
+    static void waitWhile(BooleanSupplier condition, Call call) {
+        while (condition.getAsBoolean() && !call.left().isZero()) {
+            LockSupport.parkNanos(POLL.toNanos());
+        }
+    }
+
+    /** A process loses its command line before it has closed its files. */
+    static boolean hasExited(long pid) {
+        String stat = read(Path.of("/proc/" + pid + "/stat"));
+        return stat.isEmpty() || stat.contains(") Z ");
+    }
+
+    private static String read(Path file) {
+        try {
+            return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+        } catch (IOException absent) {
+            return "";
+        }
+    }
+}

@@ -1,0 +1,186 @@
+package sfo.ops.volume.qemu;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.Backing;
+import sfo.ops.volume.guard.BackingFindings;
+import sfo.ops.volume.guard.ChangeDetector;
+import sfo.ops.volume.guard.DeviceLock;
+import sfo.ops.volume.guard.Trust;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordFile;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Reason;
+
+/**
+ * Applies the {@link DeviceLock} and the {@link ChangeDetector} to a volume as its core daemon starts and stops. A protection
+ * that cannot start is reported, and never keeps the volume from being served. Call with the {@link QemuVolume} locked,
+ * and only for a backing that {@link BackingGuard} has verified.
+ */
+final class BackingProtection {
+    private static final Logger LOG = LoggerFactory.getLogger(BackingProtection.class);
+    private static final Duration RETRY = Duration.ofSeconds(30);
+
+    final DeviceLock device;
+    final ChangeDetector changes;
+
+    private final QemuVolume side;
+
+    /** Why the last attempt to start a protection failed. */
+    private volatile String problem = "";
+
+    /** Whether something else has claimed the device. */
+    private volatile boolean busy;
+
+    private long retryAt = System.nanoTime();
+    private boolean announced;
+
+    BackingProtection(Exec exec, QemuVolume side, RecordFile record) {
+        this.side = side;
+        device = new DeviceLock(exec, side.folder());
+        changes = new ChangeDetector(exec, record, side.folder());
+    }
+
+    interface Action {
+        void run() throws HostException;
+    }
+
+    /** Starts whatever protection is missing, and looks for changes. */
+    void refresh(Backing backing, Call call) throws HostException {
+        hold(backing, call);
+        boolean open = side.coreDaemon.running();
+        if (side.needRecord().sync() != Sync.NEW) {
+            if (!open) {
+                changes.inspect(backing.path(), call);
+            } else if (busy || backing.hasWritableLoop()) {
+                changes.lowerTo(Trust.CHANGED);
+            } else if (!changes.isWatching() && changes.hasHistory()) {
+                changes.lowerTo(Trust.UNVERIFIED);
+            }
+        }
+        watch(backing, call);
+    }
+
+    /** Whether the running daemon's backing needs a {@link #refresh}. Does not touch the disk. */
+    boolean needsRefresh(Backing backing) throws HostException {
+        return side.coreDaemon.running()
+                && (!changes.isWatching()
+                        || (backing.isDevice() ? !device.holds(backing.path()) : backing.hasWritableLoop()));
+    }
+
+    /** True once for each change. */
+    boolean announceChange(Backing backing) {
+        boolean before = announced;
+        announced = isChanged();
+        if (announced && !before) {
+            LOG.warn("{}, the backing of {}/{}, was changed outside the mirror", backing.path(), side.group, side.name);
+        }
+        return announced && !before;
+    }
+
+    boolean isChanged() {
+        return changes.trust() == Trust.CHANGED;
+    }
+
+    /** Whether a record of the mirror's writes is not enough to make the copies equal. */
+    boolean needsComparison() {
+        return changes.trust() != Trust.UNCHANGED;
+    }
+
+    /** Throws unless the backing exists and nothing else is using it. */
+    void needOpenable(Backing backing) throws HostException {
+        if (!device.holds(backing.path())) {
+            backing.needOpenable();
+        }
+    }
+
+    /** Runs an action that starts the core daemon, unless it is running already. */
+    void open(Backing backing, Call call, Action start) throws HostException {
+        needOpenable(backing);
+        refresh(backing, call);
+        changes.unseal();
+        start.run();
+        watch(backing, call);
+    }
+
+    /** Runs an action in which the agent itself writes to the backing. */
+    void write(Backing backing, Call call, Action action) throws HostException {
+        refresh(backing, call);
+        changes.stopWatching();
+        changes.unseal();
+        try {
+            action.run();
+        } finally {
+            watch(backing, call);
+        }
+    }
+
+    /** Leaves the backing to others. */
+    void end(Call call) throws HostException {
+        changes.forget();
+        device.release(call);
+        busy = false;
+        problem = "";
+    }
+
+    /** For any thread. */
+    List<Reason> findings(MirrorRecord record, String appliance, Backing backing) throws HostException {
+        List<Reason> reasons = new ArrayList<>();
+        if (isChanged()) {
+            reasons.add(BackingFindings.changed(record, appliance, backing.path()));
+        }
+        boolean isDevice = backing.isDevice();
+        if (isDevice && device.holds(backing.path())) {
+            return reasons;
+        }
+        String why = !isDevice && changes.isWatching() ? changes.watcherProblem() : problem;
+        if ((busy || !isDevice) && backing.isUsed()) {
+            reasons.add(BackingFindings.inUse(record, appliance, backing.path()));
+        } else if (!why.isEmpty()) {
+            reasons.add(BackingFindings.unprotected(record, appliance, backing.path(), why));
+        }
+        return reasons;
+    }
+
+    private void hold(Backing backing, Call call) throws HostException {
+        busy = false;
+        if (backing.isDevice() && !device.holds(backing.path())) {
+            device.release(call); // It may hold the same disk through another node.
+            busy = backing.isUsed();
+            if (!busy) {
+                attempt(() -> device.acquire(backing.path(), call));
+            }
+        }
+    }
+
+    private void watch(Backing backing, Call call) {
+        OptionalLong daemon = side.coreDaemon.pid();
+        if (daemon.isPresent() && !changes.isWatching()) {
+            attempt(() -> {
+                changes.unseal();
+                changes.watch(backing.path(), daemon.getAsLong(), call);
+            });
+        }
+    }
+
+    private void attempt(Action start) {
+        if (System.nanoTime() - retryAt < 0) {
+            return;
+        }
+        try {
+            start.run();
+            problem = "";
+        } catch (HostException e) {
+            problem = String.valueOf(e.getMessage());
+            retryAt = System.nanoTime() + RETRY.toNanos();
+            LOG.warn("Cannot protect the backing of {}/{}: {}", side.group, side.name, problem);
+        }
+    }
+}
