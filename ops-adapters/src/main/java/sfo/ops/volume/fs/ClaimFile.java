@@ -1,5 +1,6 @@
 package sfo.ops.volume.fs;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -36,8 +37,16 @@ public final class ClaimFile {
     /** Bytes that a disk writes whole or not at all; blanks fill them. */
     private static final int SECTOR = 512;
 
-    /** A damaged file must not pass for the lowest generation. */
-    record Stored(@JsonProperty(required = true) long generation, String appliance, String id) {
+    /**
+     * A damaged file must not pass for the lowest generation.
+     *
+     * @param handle identifies the file that the claim was written to. In any other file, the claim is a restored copy
+     */
+    record Stored(
+            @JsonProperty(required = true) long generation,
+            String appliance,
+            String id,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> handle) {
         Stored {
             Objects.requireNonNull(appliance, "appliance");
             Objects.requireNonNull(id, "id");
@@ -61,8 +70,13 @@ public final class ClaimFile {
                     secondName(point).ifPresent(name -> texts.add(name.substring(SECOND_NAME.length())));
                 }
             }
+            Optional<String> handle = handle(point);
             return texts.stream()
-                    .map(text -> Json.read(text, Stored.class).claim())
+                    .map(text -> Json.read(text, Stored.class))
+                    .filter(stored -> handle.isEmpty()
+                            || stored.handle().isEmpty()
+                            || stored.handle().equals(handle))
+                    .map(Stored::claim)
                     .max(Comparator.naturalOrder());
         } catch (IOException | UncheckedIOException e) {
             throw new HostException(
@@ -72,11 +86,26 @@ public final class ClaimFile {
         }
     }
 
+    /** Empty on a volume that is replicated by snapshots, whose replica has other handles. */
+    private static Optional<String> handle(Path point) throws HostException, IOException {
+        boolean stable = Mounts.at(point)
+                .filter(mount -> mount.root().equals("/")
+                        && List.of("ext4", "xfs", "btrfs").contains(mount.type()))
+                .isPresent();
+        return FileId.of(point.resolve(FOLDER).resolve(FILE))
+                .map(FileId::handle)
+                .filter(handle -> stable && !handle.isEmpty());
+    }
+
     /** On disk when it returns. */
-    static void write(Path point, Claim claim) throws HostException {
+    public static void write(Path point, Claim claim) throws HostException {
         Path folder = point.resolve(FOLDER);
         try {
-            boolean written = tryWrite(folder.resolve(FILE), claim);
+            Optional<String> handle = handle(point);
+            boolean written = tryWrite(folder.resolve(FILE), claim, handle);
+            if (!handle(point).equals(handle)) {
+                written = tryWrite(folder.resolve(FILE), claim, handle(point)); // The file is new.
+            }
             Optional<Path> earlier = secondName(point).map(folder::resolve);
             if (!written) {
                 Path named = folder.resolve(SECOND_NAME + Json.text(claim));
@@ -95,17 +124,16 @@ public final class ClaimFile {
     }
 
     /** False where the file is there, and there is no room to change it. */
-    private static boolean tryWrite(Path file, Claim claim) throws IOException {
-        byte[] sector = String.format("%-" + SECTOR + "s", Json.text(claim)).getBytes(StandardCharsets.UTF_8);
+    private static boolean tryWrite(Path file, Claim claim, Optional<String> handle) throws IOException {
         try {
-            if (Files.exists(file) && Files.size(file) == sector.length) {
+            if (Files.exists(file) && Files.size(file) == SECTOR) {
                 // SYNC for an agent that is killed between the two: the next one would find it, and not flush it
                 try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE, StandardOpenOption.SYNC)) {
-                    Channels.newOutputStream(channel).write(sector);
+                    Channels.newOutputStream(channel).write(sector(claim, handle));
                     channel.force(true);
                 }
             } else {
-                Durable.write(file, sector);
+                Durable.write(file, sector(claim, Optional.empty()));
             }
             return true;
         } catch (IOException e) {
@@ -114,6 +142,11 @@ public final class ClaimFile {
             }
             throw e;
         }
+    }
+
+    private static byte[] sector(Claim claim, Optional<String> handle) {
+        Stored stored = new Stored(claim.generation(), claim.appliance(), claim.id(), handle);
+        return String.format("%-" + SECTOR + "s", Json.text(stored)).getBytes(StandardCharsets.UTF_8);
     }
 
     private static Optional<String> secondName(Path point) throws IOException {

@@ -1,0 +1,107 @@
+package sfo.ops.volume.fs;
+
+import com.sun.jna.Native;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.Optional;
+
+/**
+ * Identifies a file within its file system, whatever its name. It does not keep the file system busy.
+ *
+ * @param handle from name_to_handle_at(2), which tells a reused inode number apart; empty where that is not supported
+ */
+public record FileId(long inode, String handle) {
+    private static final int AT_FDCWD = -100;
+    private static final int AT_SYMLINK_FOLLOW = 0x400;
+    private static final int O_CLOEXEC = 0x80000;
+    private static final int HEADER_BYTES = 8;
+    private static final int MAX_HANDLE_BYTES = 128;
+
+    private static final class C {
+        static {
+            Native.register(C.class, "c");
+        }
+
+        private C() {}
+
+        static native int name_to_handle_at(int directory, String path, byte[] handle, int[] mount, int flags);
+
+        static native int open_by_handle_at(int mount, byte[] handle, int flags);
+
+        static native int open(String path, int flags);
+
+        static native int linkat(int fromDirectory, String from, int toDirectory, String to, int flags);
+
+        static native int close(int descriptor);
+    }
+
+    /** A file that this process has open for reading. */
+    public record Open(int descriptor) implements AutoCloseable {
+        public static Optional<Open> of(Path file) {
+            return ifValid(C.open(file.toString(), O_CLOEXEC));
+        }
+
+        private static Optional<Open> ifValid(int descriptor) {
+            return descriptor < 0 ? Optional.empty() : Optional.of(new Open(descriptor));
+        }
+
+        /** Leads to the file even if it is deleted, and in other processes too. */
+        public Path path() throws IOException {
+            return Path.of("/proc/self").toRealPath().resolve("fd/" + descriptor);
+        }
+
+        /** Gives the file another name. False if that fails, as it does once the file has lost its last one. */
+        public boolean link(Path name) throws IOException {
+            return C.linkat(AT_FDCWD, path().toString(), AT_FDCWD, name.toString(), AT_SYMLINK_FOLLOW) == 0;
+        }
+
+        @Override
+        public void close() {
+            C.close(descriptor);
+        }
+    }
+
+    /** Follows symbolic links. Empty if there is no such file. */
+    public static Optional<FileId> of(Path file) throws IOException {
+        ByteBuffer handle = ByteBuffer.allocate(HEADER_BYTES + MAX_HANDLE_BYTES).order(ByteOrder.nativeOrder());
+        handle.putInt(0, MAX_HANDLE_BYTES);
+        boolean known =
+                C.name_to_handle_at(AT_FDCWD, file.toString(), handle.array(), new int[1], AT_SYMLINK_FOLLOW) == 0;
+        try {
+            return Optional.of(new FileId(
+                    (long) Files.getAttribute(file, "unix:ino"),
+                    known ? HexFormat.of().formatHex(handle.array(), 0, HEADER_BYTES + handle.getInt(0)) : ""));
+        } catch (FileSystemException e) {
+            if (e instanceof NoSuchFileException || "Not a directory".equals(e.getReason())) {
+                return Optional.empty();
+            }
+            throw e;
+        }
+    }
+
+    public boolean isAt(Path file) throws IOException {
+        return of(file).filter(this::equals).isPresent();
+    }
+
+    /**
+     * Opens the file. On ext4, XFS and btrfs, that includes a deleted file that is still open somewhere.
+     *
+     * @param directory any directory of the same file system
+     */
+    public Optional<Open> open(Path directory) {
+        return handle.isEmpty()
+                ? Optional.empty()
+                : Open.of(directory).flatMap(mount -> {
+                    try (mount) {
+                        return Open.ifValid(C.open_by_handle_at(
+                                mount.descriptor(), HexFormat.of().parseHex(handle), O_CLOEXEC));
+                    }
+                });
+    }
+}
