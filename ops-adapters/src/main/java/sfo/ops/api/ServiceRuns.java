@@ -32,6 +32,19 @@ public interface ServiceRuns {
     /** What speaks against it on this host, such as a destination that is not there. */
     void check(String group, AutoService service, Call call) throws HostException;
 
+    /** Throws if the destination of a sync or a tier holds another volume's data. Marks an unused one as this volume's. */
+    default void requireDestination(String group, AutoService service, Call call) throws HostException {}
+
+    /**
+     * Lets the service write to a destination that holds another volume's data. Returns the outcome, for people.
+     *
+     * @param acceptLoss whether to do so even if the next run would delete or overwrite files there
+     */
+    default String adoptDestination(String group, AutoService service, boolean acceptLoss, Call call)
+            throws HostException {
+        throw new HostException("this host cannot adopt destinations");
+    }
+
     /** @throws TakenAway if it may not run here now */
     void needAllowed(String group, AutoService service) throws HostException;
 

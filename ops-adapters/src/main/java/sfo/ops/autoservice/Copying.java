@@ -35,6 +35,12 @@ final class Copying {
     private static final List<String> OWN_AND_LUNS =
             Stream.concat(OWN.stream(), Stream.of(LUNS)).toList();
 
+    /** The agent's hard links to LUN files. A nested subvolume or dataset has its own. */
+    private static final String LUN_LINKS = ".sfo/luns";
+
+    /** An itemized change that deletes or overwrites something. */
+    private static final Pattern LOSS = Pattern.compile("^(\\*deleting|[<>]f)");
+
     private final Exec exec;
     private final Place place;
 
@@ -125,14 +131,45 @@ final class Copying {
 
     private String sync(AutoService service, Path from, SourceTree tree, List<String> excluded, Call call)
             throws HostException {
-        tree.requireVisible(excluded);
         Destination to = Destination.parse(service.destination());
         Rsync rsync = new Rsync(exec, to, place.keepsOwners());
-        List<String> children = tree.below(excluded);
         long files = 0;
         long bytes = 0;
+        for (List<String> argv : transfers(service, from, tree, excluded)) {
+            argv.add(0, "--stats");
+            String stats = rsync.run(argv, call);
+            files += number(stats, "Number of (?:regular )?files transferred");
+            bytes += number(stats, "Total transferred file size");
+        }
+        if (!rsync.fsyncs() && to.host().isEmpty()) {
+            run(List.of("sync", "-f", to.text()), "", call);
+        }
+        return files + " files copied, " + bytes + " bytes";
+    }
+
+    /** How many files and directories at the destination a sync would delete or overwrite now. */
+    long countLosses(String group, AutoService service, Call call) throws HostException {
+        boolean withLuns = place.snapshots(group, service.volume())
+                .flatMap(volume -> volume.folder(service.name()))
+                .isPresent();
+        Rsync rsync = new Rsync(exec, Destination.parse(service.destination()), false);
+        long lost = 0;
+        for (List<String> argv :
+                transfers(service, source(group, service), tree(group, service, call), withLuns ? OWN : OWN_AND_LUNS)) {
+            argv.addAll(0, List.of("--dry-run", "--existing", "--no-hard-links", "--out-format=%i"));
+            lost += rsync.run(argv, call).lines().filter(LOSS.asPredicate()).count();
+        }
+        return lost;
+    }
+
+    /** The arguments of each rsync command that a sync needs. */
+    private static List<List<String>> transfers(AutoService service, Path from, SourceTree tree, List<String> excluded)
+            throws HostException {
+        tree.requireVisible(excluded);
+        List<String> children = tree.below(excluded);
+        List<List<String>> transfers = new ArrayList<>();
         for (String start : Stream.concat(Stream.of(""), children.stream()).toList()) {
-            List<String> argv = new ArrayList<>(List.of("--stats", "--8-bit-output"));
+            List<String> argv = new ArrayList<>(List.of("--8-bit-output", "--exclude=" + LUN_LINKS));
             if (service.deletes()) {
                 argv.add("--delete-after");
             }
@@ -144,15 +181,10 @@ final class Copying {
                     start.isEmpty()
                             ? List.of("--", from + "/")
                             : List.of("--relative", "--", from + "/./" + start + "/"));
-            argv.add(to.text() + "/");
-            String stats = rsync.run(argv, call);
-            files += number(stats, "Number of (?:regular )?files transferred");
-            bytes += number(stats, "Total transferred file size");
+            argv.add(Destination.parse(service.destination()).text() + "/");
+            transfers.add(argv);
         }
-        if (!rsync.fsyncs() && to.host().isEmpty()) {
-            run(List.of("sync", "-f", to.text()), "", call);
-        }
-        return files + " files copied, " + bytes + " bytes";
+        return transfers;
     }
 
     private static long number(String stats, String label) throws HostException {
@@ -182,7 +214,7 @@ final class Copying {
         for (String own : OWN_AND_LUNS) {
             argv.addAll(List.of("-path", root.resolve(own).toString(), "-o"));
         }
-        argv.addAll(List.of("-false", ")", "-prune", "-o", "-type", "f"));
+        argv.addAll(List.of("-path", "*/" + LUN_LINKS, ")", "-prune", "-o", "-type", "f"));
         if (service.selection().days() > 0) {
             argv.addAll(List.of("-mmin", "+" + (service.selection().days() * 1440L - 1)));
         }

@@ -102,7 +102,7 @@ final class Rsync {
         return attempt(arguments, files.stream().map(file -> "/" + file + "\0").collect(Collectors.joining()), call);
     }
 
-    private Exec.Output attempt(List<String> arguments, String stdin, Call call) throws HostException {
+    Exec.Output attempt(List<String> arguments, String stdin, Call call) throws HostException {
         List<String> argv = new ArrayList<>(command);
         if (fsync) {
             argv.add("--fsync");

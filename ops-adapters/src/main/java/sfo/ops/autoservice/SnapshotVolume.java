@@ -44,6 +44,11 @@ public interface SnapshotVolume extends Snapshots {
 
     void removeSent(String name, Destination to, Call call) throws HostException;
 
+    /** Renames these snapshots at the destination, so that a full copy can be sent. Returns where they are now. */
+    default String setAside(List<String> names, Destination to, Call call) throws HostException {
+        throw new HostException("this volume cannot send snapshot streams");
+    }
+
     /** Reads all that is on it. What was found and mended is told; @throws HostException if there is damage */
     String scrub(Call call) throws HostException;
 

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -30,12 +31,14 @@ public final class VolumeServices implements ServiceRuns {
     private final Place place;
     private final Gate gate;
     private final Copying copying;
+    private final Destinations destinations;
 
     /** @param run folder that is gone after a boot */
     public VolumeServices(Path run, Exec exec, Place place) {
         this.place = place;
         this.gate = new Gate(run, exec, place);
         this.copying = new Copying(exec, place);
+        this.destinations = new Destinations(exec, place, gate);
     }
 
     public Adapter<AutoServices> adapter() {
@@ -61,6 +64,37 @@ public final class VolumeServices implements ServiceRuns {
     }
 
     @Override
+    public void requireDestination(String group, AutoService service, Call call) throws HostException {
+        gate.pass(group, service, call, tagged -> {
+            if (!Destination.parse(service.destination()).isStream()) {
+                destinations.requireCopy(group, service, tagged);
+            } else if (!Destinations.foreignSnapshots(need(group, service), service, tagged)
+                    .isEmpty()) {
+                throw CopyOwnership.refusal(group, service, "has snapshots, but none in common with the volume");
+            }
+            return service;
+        });
+    }
+
+    @Override
+    public String adoptDestination(String group, AutoService service, boolean acceptLoss, Call call)
+            throws HostException {
+        return gate.pass(group, service, call, tagged -> {
+            Destination to = Destination.parse(service.destination());
+            String done = service.destination() + " is now a destination of volume " + service.volume();
+            if (!to.isStream()) {
+                destinations.adoptCopy(group, service, acceptLoss, tagged);
+                return done;
+            }
+            SnapshotVolume volume = need(group, service);
+            List<String> foreign = Destinations.foreignSnapshots(volume, service, tagged);
+            return foreign.isEmpty()
+                    ? done
+                    : done + "; the earlier copy is kept as " + volume.setAside(foreign, to, tagged);
+        });
+    }
+
+    @Override
     public void needAllowed(String group, AutoService service) throws HostException {
         gate.pass(group, service, Call.within(Duration.ofSeconds(1)), tagged -> service);
     }
@@ -71,17 +105,18 @@ public final class VolumeServices implements ServiceRuns {
 
     @Override
     public ServiceHistory history(String group, AutoService service, Call call) throws HostException {
-        return gate.pass(group, service, call, tagged -> {
-            Path file = place.root(group, service.volume()).resolve(file(service));
-            try {
-                return Json.read(Files.readString(file), ServiceHistory.class);
-            } catch (NoSuchFileException never) {
-                return ServiceHistory.NONE;
-            } catch (IOException | UncheckedIOException e) {
-                throw new HostException(
-                        "cannot read " + file + ": " + e.getMessage() + "; if it is damaged, remove it", e);
-            }
-        });
+        return gate.pass(group, service, call, tagged -> history(place.root(group, service.volume()), service));
+    }
+
+    static ServiceHistory history(Path root, AutoService service) throws HostException {
+        Path file = root.resolve(file(service));
+        try {
+            return Json.read(Files.readString(file), ServiceHistory.class);
+        } catch (NoSuchFileException never) {
+            return ServiceHistory.NONE;
+        } catch (IOException | UncheckedIOException e) {
+            throw new HostException("cannot read " + file + ": " + e.getMessage() + "; if it is damaged, remove it", e);
+        }
     }
 
     @Override
@@ -114,7 +149,19 @@ public final class VolumeServices implements ServiceRuns {
 
     @Override
     public List<String> snapshots(String group, AutoService service, Call call) throws HostException {
-        return gate.pass(group, service, call, tagged -> any(group, service).names(tagged));
+        return gate.pass(group, service, call, tagged -> {
+            List<String> names = any(group, service).names(tagged);
+            if (service.kind() != AutoService.Kind.SNAP) {
+                return names;
+            }
+            // Images outlive their volume. Retention must not count those of an earlier volume of the same name.
+            Instant created = VolumeIdentity.read(place.root(group, service.volume()))
+                    .map(VolumeIdentity::created)
+                    .orElse(Instant.EPOCH);
+            return names.stream()
+                    .filter(name -> service.took(name).filter(created::isAfter).isEmpty())
+                    .toList();
+        });
     }
 
     @Override

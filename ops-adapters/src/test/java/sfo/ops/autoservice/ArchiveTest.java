@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -21,13 +22,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.server.RunFiles;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.AutoService.Kind;
 import sfo.protocol.model.AutoService.Selection;
+import sfo.protocol.model.ServiceHistory;
+import sfo.protocol.model.ServiceRun;
 import sfo.testing.LongTest;
 import sfo.testing.Scripts;
 
-/** Auto-tier with real rsync. A script stands in for ssh, and runs the remote command or an rsync daemon locally. */
+/** Tiering, and the ownership of destinations, with real rsync. A script stands in for ssh, and runs the remote command or an rsync daemon locally. */
 @Timeout(120)
 @LongTest
 class ArchiveTest {
@@ -84,7 +88,12 @@ class ArchiveTest {
         };
         return Services.let(
                 host().adapter(),
-                Services.of(kind, "", to, false, kind == Kind.TIER ? new Selection("", 30, 0) : Selection.NONE));
+                Services.of(
+                        kind,
+                        "",
+                        to,
+                        kind == Kind.SYNC,
+                        kind == Kind.TIER ? new Selection("", 30, 0) : Selection.NONE));
     }
 
     private int tier(String transport) throws HostException {
@@ -230,5 +239,94 @@ class ArchiveTest {
         assertThat(tier("rrsync")).isEqualTo(1);
         assertThat(old).hasContent("old");
         assertThat(archived(CONFLICT + "/in/scan")).hasContent("new");
+    }
+
+    private void createVolume() throws Exception {
+        RunFiles.delete(dir.resolve("tank"));
+        VolumeIdentity.create(dir.resolve("tank"), Instant.now());
+    }
+
+    private void sync(AutoService service) throws HostException {
+        host().requireDestination(GROUP, service, call());
+        host().sync(GROUP, service, call());
+    }
+
+    private void assertRefused(AutoService service) {
+        assertThatThrownBy(() -> host().requireDestination(GROUP, service, call()))
+                .hasMessageContaining("sfo auto adopt g1 " + service.name());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"local", "ssh", "daemon", "rrsync"})
+    void anotherVolumeMustAdoptTheDestination(String transport) throws Exception {
+        if (transport.equals("rrsync")) {
+            assumeTrue(Exec.find("rrsync").isPresent(), "needs rrsync");
+            ssh("SSH_ORIGINAL_COMMAND=\"$*\" exec rrsync -wo " + dir);
+        }
+        AutoService sync = service(Kind.SYNC, transport);
+        createVolume();
+        write("archive/data/ledger", "ledger");
+        assertRefused(sync);
+        write("tank/data/ledger", "led");
+        assertThatThrownBy(() -> host().adoptDestination(GROUP, sync, false, call()))
+                .hasMessageContaining("--accept-loss");
+        write("tank/data/ledger", "ledger");
+        host().adoptDestination(GROUP, sync, false, call());
+        sync(sync);
+        String earlier = Files.readString(dir.resolve("tank/" + VolumeIdentity.FILE));
+
+        createVolume();
+        assertRefused(sync);
+        assertThatThrownBy(() -> host().adoptDestination(GROUP, sync, false, call()))
+                .hasMessageContaining("--accept-loss");
+        host().adoptDestination(GROUP, sync, true, call());
+        assertThat(archived("data/ledger")).hasContent("ledger");
+        sync(sync);
+        assertThat(archived("data")).doesNotExist();
+        write("tank/" + VolumeIdentity.FILE, earlier);
+        assertRefused(sync);
+    }
+
+    @Test
+    void keepsUsingTheUnmarkedDestinationOfAnEarlierRelease() throws Exception {
+        AutoService sync = service(Kind.SYNC, "local");
+        ServiceRun run = new ServiceRun("a", Instant.EPOCH, Optional.of(Instant.EPOCH), ServiceRun.Outcome.DONE, "");
+        host().keep(GROUP, sync, ServiceHistory.NONE.and(run), call());
+        Path old = write("archive/old", "old");
+        sync(sync);
+        assertThat(old).doesNotExist();
+        createVolume();
+        assertRefused(sync);
+    }
+
+    @Test
+    void createsARemoteDirectoryOnTheFirstRun() throws Exception {
+        Files.delete(archived(""));
+        write("tank/ledger", "ledger");
+        sync(service(Kind.SYNC, "ssh"));
+        assertThat(archived("ledger")).exists();
+    }
+
+    @Test
+    void waitsForARestoreFromItsOwnDestination() throws Exception {
+        AutoService sync = service(Kind.SYNC, "local");
+        Path ledger = write("tank/ledger", "ledger");
+        sync(sync);
+        Files.delete(ledger);
+        new Exec().need(call(), "rsync", "-a", "--exclude=ledger", dir + "/archive/", dir + "/tank");
+        assertRefused(sync);
+        write("tank/ledger", "ledger");
+        sync(sync);
+        Files.delete(ledger);
+        sync(sync);
+        assertThat(archived("ledger")).doesNotExist();
+    }
+
+    @Test
+    void anArchiveRefusesASyncAndAnotherVolume() throws Exception {
+        host().requireDestination(GROUP, service(Kind.TIER, "local"), call());
+        assertRefused(service(Kind.SYNC, "local"));
+        createVolume();
+        assertRefused(service(Kind.TIER, "local"));
     }
 }

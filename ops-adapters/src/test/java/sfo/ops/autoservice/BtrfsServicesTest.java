@@ -11,6 +11,7 @@ import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -151,6 +152,17 @@ class BtrfsServicesTest {
             assertThat(host.sent(GROUP, sync, call())).containsExactlyInAnyOrder("s1", "s2");
             host.removeSent(GROUP, sync, "s1", call());
             assertThat(host.sent(GROUP, sync, call())).containsExactly("s2");
+
+            String earlier = sync.snapshotAt(Instant.EPOCH);
+            host.snapshot(GROUP, sync, earlier, call());
+            host.send(GROUP, sync, earlier, Optional.empty(), call());
+            host.requireDestination(GROUP, sync, call());
+            host.removeSnapshot(GROUP, sync, earlier, call());
+            assertThatThrownBy(() -> host.requireDestination(GROUP, sync, call()))
+                    .hasMessageContaining("sfo auto adopt");
+            host.adoptDestination(GROUP, sync, false, call());
+            host.requireDestination(GROUP, sync, call());
+            assertThat(copies.resolve(earlier + ".earlier/f")).hasContent("two");
 
             AutoService inside =
                     Services.let(host.adapter(), Services.of(Kind.SYNC, "", "btrfs://" + mount, false, Selection.NONE));

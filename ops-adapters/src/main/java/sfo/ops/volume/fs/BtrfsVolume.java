@@ -124,7 +124,6 @@ public final class BtrfsVolume implements SnapshotVolume {
         return argv;
     }
 
-    /** Of that whole file system: each name says of which service and moment it is. */
     @Override
     public List<String> sent(Destination to, Call call) throws HostException {
         List<String> names = new ArrayList<>();
@@ -135,6 +134,11 @@ public final class BtrfsVolume implements SnapshotVolume {
             if (matcher.find()) {
                 names.add(String.valueOf(Path.of(matcher.group(1)).getFileName()));
             }
+        }
+        // btrfs lists its whole file system. That has to do where the SSH key may run nothing else.
+        Exec.Output directory = exec.run(call, words(to, "ls", "-1", to.text() + "/"), "");
+        if (directory.ok()) {
+            names.retainAll(directory.out().lines().toList());
         }
         return names;
     }
@@ -162,6 +166,15 @@ public final class BtrfsVolume implements SnapshotVolume {
     @Override
     public void removeSent(String name, Destination to, Call call) throws HostException {
         exec.need(call, words(to, "btrfs", "subvolume", "delete", to.text() + "/" + name), "");
+    }
+
+    @Override
+    public String setAside(List<String> names, Destination to, Call call) throws HostException {
+        for (String name : names) {
+            String path = to.text() + "/" + name;
+            exec.need(call, words(to, "mv", "-T", path, path + ".earlier"), "");
+        }
+        return to.text() + "/*.earlier";
     }
 
     @Override

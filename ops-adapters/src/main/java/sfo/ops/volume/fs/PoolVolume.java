@@ -148,6 +148,13 @@ public final class PoolVolume implements SnapshotVolume {
     }
 
     @Override
+    public String setAside(List<String> names, Destination to, Call call) throws HostException {
+        String kept = to.text() + "-until-" + names.get(names.size() - 1);
+        at(to).need(call, "zfs", "rename", to.text(), kept);
+        return kept;
+    }
+
+    @Override
     public String scrub(Call call) throws HostException {
         zfs.beginScrub(pool, call);
         Zfs.Scrub scrub = zfs.scrub(pool, call);

@@ -277,4 +277,15 @@ class PoolVolumeTest {
         assertThatThrownBy(() -> host.sync("g1", sync, call())).hasMessageContaining("volume: g1.tank/data/home.");
         assertThat(copy.resolve("home/f")).hasContent("child");
     }
+
+    @Test
+    void setsAnEarlierCopyAsideForAFullOne() throws Exception {
+        volume.take("s1", call());
+        volume.send("s1", Optional.empty(), THERE, call());
+        String kept = volume.setAside(List.of("s1"), THERE, call());
+        volume.take("s2", call());
+        volume.send("s2", Optional.empty(), THERE, call());
+        assertThat(volume.sent(THERE, call())).containsExactly("s2");
+        assertThat(volume.sent(Destination.parse("zfs:///" + kept), call())).containsExactly("s1");
+    }
 }

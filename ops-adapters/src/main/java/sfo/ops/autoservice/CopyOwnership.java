@@ -1,0 +1,130 @@
+package sfo.ops.autoservice;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Durable;
+import sfo.ops.exec.Exec;
+import sfo.protocol.model.AutoService;
+import sfo.protocol.model.Destination;
+
+/** Keeps one service from writing to an rsync destination that holds the copy of another volume. */
+final class CopyOwnership {
+    private static final String TIER = ".tier";
+    /** Earlier releases let services share a destination. Those that did so may continue. */
+    private static final String INHERITED = ".inherited";
+
+    private final Place place;
+    private final Copying copying;
+    private final DestinationMarks marks;
+    private final String group;
+    private final AutoService service;
+    private final boolean inherited;
+    private final String mark;
+
+    CopyOwnership(Exec exec, Place place, String group, AutoService service, VolumeIdentity identity) {
+        this.place = place;
+        this.copying = new Copying(exec, place);
+        this.marks = new DestinationMarks(exec, Destination.parse(service.destination()));
+        this.group = group;
+        this.service = service;
+        this.inherited = identity.inherited().contains(service.destination());
+        String source = identity.id() + "/" + Path.of(service.path()).normalize();
+        this.mark =
+                group + "." + service.volume() + "@" + UUID.nameUUIDFromBytes(source.getBytes(StandardCharsets.UTF_8))
+                        + (service.kind() == AutoService.Kind.TIER ? TIER : ".sync");
+    }
+
+    /** Throws unless the service may write. Returns whether the destination has its mark. */
+    boolean check(Call call) throws HostException {
+        copying.check(group, service);
+        List<String> found = marks.read(call);
+        if (found.stream().anyMatch(this::isOwn)) {
+            requireRestoreFinished(call);
+            return true;
+        }
+        if (found.isEmpty() && !inherited && marks.hasData(call)) {
+            throw refusal(group, service, "contains files that this volume did not write");
+        }
+        if (!found.stream().allMatch(other -> inherited && other.endsWith(INHERITED))) {
+            throw refusal(
+                    group, service, "is the copy of another volume or directory (" + String.join(", ", found) + ")");
+        }
+        return false;
+    }
+
+    void mark(Call call) throws HostException {
+        marks.write(inherited ? mark + INHERITED : mark, List.of(), call);
+    }
+
+    private boolean isOwn(String other) {
+        return other.startsWith(mark);
+    }
+
+    /** A restore from the destination brings the mark onto the volume. The files that follow it may not be there yet. */
+    private void requireRestoreFinished(Call call) throws HostException {
+        if (!restoredMarks().isEmpty()) {
+            requireNoLoss(call);
+            removeRestoredMarks();
+        }
+    }
+
+    private List<Path> restoredMarks() throws HostException {
+        return place.sides(group, service.volume()).stream()
+                .map(side -> side.resolve(service.path()).resolve(DestinationMarks.DIRECTORY))
+                .flatMap(directory -> Stream.of(directory.resolve(mark), directory.resolve(mark + INHERITED)))
+                .filter(Files::isDirectory)
+                .toList();
+    }
+
+    private void removeRestoredMarks() throws HostException {
+        for (Path restored : restoredMarks()) {
+            try {
+                Durable.delete(restored);
+            } catch (IOException e) {
+                throw new HostException("cannot remove " + restored + ": " + e, e);
+            }
+        }
+    }
+
+    void adopt(boolean acceptLoss, Call call) throws HostException {
+        copying.check(group, service);
+        if (!acceptLoss) {
+            requireNoLoss(call);
+        }
+        // Tiering replaces nothing, so several volumes can share an archive.
+        List<String> replaced = marks.read(call).stream()
+                .filter(other -> !other.equals(mark))
+                .filter(other -> !(mark.endsWith(TIER) && (other.endsWith(TIER) || other.endsWith(TIER + INHERITED))))
+                .toList();
+        marks.write(mark, replaced, call);
+        removeRestoredMarks();
+    }
+
+    private void requireNoLoss(Call call) throws HostException {
+        long lost = service.kind() == AutoService.Kind.SYNC ? copying.countLosses(group, service, call) : 0;
+        if (lost > 0) {
+            throw new HostException(
+                    "a sync would delete or overwrite " + lost + (lost == 1 ? " file" : " files") + " at "
+                            + service.destination() + ", so volume " + service.volume()
+                            + " may not be fully restored. Nothing was written. Finish the restore, or to give up those files, run: "
+                            + adoptCommand(group, service) + " --accept-loss");
+        }
+    }
+
+    static HostException refusal(String group, AutoService service, String finding) {
+        return new HostException("destination " + service.destination() + " " + finding
+                + ". Nothing was written. Restore the data from it first. Then, to use it for volume "
+                + service.volume() + ", run: " + adoptCommand(group, service));
+    }
+
+    private static String adoptCommand(String group, AutoService service) {
+        return "sfo auto adopt " + group + " " + service.name();
+    }
+}

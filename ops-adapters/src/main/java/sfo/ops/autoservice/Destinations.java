@@ -1,0 +1,93 @@
+package sfo.ops.autoservice;
+
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.protocol.json.Json;
+import sfo.protocol.model.AutoService;
+import sfo.protocol.model.Destination;
+import sfo.protocol.model.ServiceRun;
+import sfo.protocol.plan.Resource.AutoServices;
+
+/** Decides whose copy a destination is: by its marks for rsync, and by a common snapshot for streams. */
+final class Destinations {
+    private final Exec exec;
+    private final Place place;
+    private final Gate gate;
+
+    Destinations(Exec exec, Place place, Gate gate) {
+        this.exec = exec;
+        this.place = place;
+        this.gate = gate;
+    }
+
+    void requireCopy(String group, AutoService service, Call call) throws HostException {
+        VolumeIdentity identity = identity(group, service.volume());
+        CopyOwnership ownership = new CopyOwnership(exec, place, group, service, identity);
+        boolean stored = true;
+        try {
+            store(group, service.volume(), identity);
+        } catch (HostException e) {
+            // A full volume from an earlier release is still copied, and tiering makes room on it.
+            stored = false;
+            if (!identity.inherited().contains(service.destination()) && service.kind() != AutoService.Kind.TIER) {
+                throw e;
+            }
+        }
+        if (!ownership.check(call) && stored) {
+            ownership.mark(call);
+        }
+    }
+
+    void adoptCopy(String group, AutoService service, boolean acceptLoss, Call call) throws HostException {
+        VolumeIdentity identity = identity(group, service.volume());
+        store(group, service.volume(), identity);
+        new CopyOwnership(exec, place, group, service, identity).adopt(acceptLoss, call);
+    }
+
+    /** A volume from an earlier release has none stored. It inherits the destinations that it has written to. */
+    private VolumeIdentity identity(String group, String volume) throws HostException {
+        Path root = place.root(group, volume);
+        Optional<VolumeIdentity> stored = VolumeIdentity.read(root);
+        if (stored.isPresent()) {
+            return stored.get();
+        }
+        List<String> inherited = new ArrayList<>();
+        for (AutoService service :
+                gate.standing(group).map(AutoServices::services).orElse(List.of())) {
+            if (service.volume().equals(volume)
+                    && !service.destination().isEmpty()
+                    && VolumeServices.history(root, service).runs().stream()
+                            .anyMatch(run -> run.outcome() != ServiceRun.Outcome.RUNNING)) {
+                inherited.add(service.destination());
+            }
+        }
+        return new VolumeIdentity(UUID.randomUUID(), Instant.EPOCH, inherited);
+    }
+
+    private void store(String group, String volume, VolumeIdentity identity) throws HostException {
+        if (VolumeIdentity.read(place.root(group, volume)).isEmpty()) {
+            place.write(group, volume, VolumeIdentity.FILE, Json.bytes(identity));
+        }
+    }
+
+    /** The snapshots at a stream's destination that are in the service's way, unless the volume has one of them. */
+    static List<String> foreignSnapshots(SnapshotVolume volume, AutoService service, Call call) throws HostException {
+        Destination to = Destination.parse(service.destination());
+        List<String> there = volume.sent(to, call);
+        List<String> own =
+                there.stream().filter(name -> service.took(name).isPresent()).toList();
+        if (!Collections.disjoint(own, volume.names(call))) {
+            return List.of();
+        }
+        // A btrfs directory can hold the snapshots of several services. A dataset has one source.
+        return to.kind() == Destination.Kind.ZFS ? there : own;
+    }
+}
