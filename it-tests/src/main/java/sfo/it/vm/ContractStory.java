@@ -17,7 +17,8 @@ final class ContractStory {
             "sfo.ops.share.nfs.KernelNfsServerTest",
             "sfo.ops.share.nfs.KernelNfsImportTest",
             "sfo.ops.share.nfs.KernelNfsLeaseTest",
-            "sfo.ops.iscsi.KernelIscsiServerTest");
+            "sfo.ops.iscsi.KernelIscsiServerTest",
+            "sfo.ops.restore.ReplacedLioLunTest");
 
     private static final List<String> OF_ZFS = List.of("sfo.ops.volume.snapshot.ZfsSnapshotsTest");
 

@@ -37,6 +37,10 @@ public interface Host {
 
     ServiceRuns serviceRuns();
 
+    default Restores restores() {
+        return Restores.NONE;
+    }
+
     LifeProbe probe();
 
     FenceDevices fences();

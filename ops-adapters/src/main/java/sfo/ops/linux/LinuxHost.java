@@ -25,6 +25,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.api.LifeProbe;
 import sfo.ops.api.LunFiles;
+import sfo.ops.api.Restores;
 import sfo.ops.api.ServiceRuns;
 import sfo.ops.api.UserAccounts;
 import sfo.ops.autoservice.VolumeServices;
@@ -46,6 +47,7 @@ import sfo.ops.network.Namespace;
 import sfo.ops.network.Network;
 import sfo.ops.network.gate.AddressGate;
 import sfo.ops.network.gate.NetworkChecks;
+import sfo.ops.restore.RestoreGuards;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.UnitAdapter;
 import sfo.ops.share.Accounts;
@@ -109,6 +111,7 @@ public final class LinuxHost implements Host, AutoCloseable {
     private final FenceAgents fences;
     private final StorageScanner found;
     private final OfflineResources offline;
+    private final RestoreGuards restores;
     private final AddressGate gate;
     private final Settings settings;
     private final UnitAdapter units;
@@ -142,10 +145,11 @@ public final class LinuxHost implements Host, AutoCloseable {
                 this::mountPoint,
                 exec);
         servers = new GroupServers(exec, settings.run());
+        restores = new RestoreGuards(exec, servers, settings.run().resolve("restore"), this::mountPoint);
         kernelNfs = new KernelNfsAdapter(exec, servers);
         kernelIscsi = new KernelIscsiAdapter(new LioModules(exec));
         domains = new DomainMember(exec, servers);
-        users = new LinuxUsers(exec, new SmbPasswords(exec, servers));
+        users = new LinuxUsers(exec, new SmbPasswords(exec, servers), restores::onStateChanged);
         drills = new ReplicaDrills(new ReplicaDrills.Parts(
                 exec,
                 mirror::copy,
@@ -219,6 +223,7 @@ public final class LinuxHost implements Host, AutoCloseable {
     public List<Adapter<? extends Resource>> adapters() {
         return families.values().stream()
                 .flatMap(List::stream)
+                .<Adapter<? extends Resource>>map(restores::around)
                 .<Adapter<? extends Resource>>map(
                         adapter -> faults.isPresent() ? faults.get().around(adapter) : adapter)
                 .toList();
@@ -242,6 +247,11 @@ public final class LinuxHost implements Host, AutoCloseable {
     @Override
     public ServiceRuns serviceRuns() {
         return services;
+    }
+
+    @Override
+    public Restores restores() {
+        return restores;
     }
 
     @Override
@@ -352,7 +362,7 @@ public final class LinuxHost implements Host, AutoCloseable {
     @Override
     public List<Reason> unusable(GroupDefinition group, Call call) throws HostException {
         List<Reason> found = new ArrayList<>(network.hostLinkFaults(group, settings.appliance()));
-        found.addAll(offline.report(group, mounts(group)));
+        found.addAll(restores.report(group, offline.report(group, mounts(group))));
         for (String unit : group.units()) {
             units.outage(group.name(), unit, call).ifPresent(found::add);
         }
@@ -375,7 +385,7 @@ public final class LinuxHost implements Host, AutoCloseable {
 
     @Override
     public List<Reason> busyMounts(GroupDefinition group) throws HostException {
-        List<Reason> busy = new ArrayList<>();
+        List<Reason> busy = new ArrayList<>(restores.obstacles(group.name(), group.targets()));
         for (Volume volume : group.volumes()) {
             BusyMounts.of(
                             volume,
@@ -457,6 +467,7 @@ public final class LinuxHost implements Host, AutoCloseable {
         servers.whenEnded(listener);
         network.whenLinkChanges(listener);
         offline.whenRepaired(listener);
+        restores.whenRestartIsDue(listener);
     }
 
     @Override
@@ -466,6 +477,7 @@ public final class LinuxHost implements Host, AutoCloseable {
 
     @Override
     public void close() {
+        restores.close();
         drills.close();
         gate.close();
         network.close();

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.UserAccounts;
@@ -20,8 +21,11 @@ final class LinuxUsers implements UserAccounts {
 
     private final Exec exec;
     private final SmbPasswords passwords;
+    private final Consumer<Path> onChanged;
 
-    LinuxUsers(Exec exec, SmbPasswords passwords) {
+    /** @param onChanged is given the state directory after a change to its databases */
+    LinuxUsers(Exec exec, SmbPasswords passwords, Consumer<Path> onChanged) {
+        this.onChanged = onChanged;
         this.exec = exec;
         this.passwords = passwords;
     }
@@ -122,6 +126,7 @@ final class LinuxUsers implements UserAccounts {
     @Override
     public void setPassword(String group, Path state, String user, String password, Call call) throws HostException {
         passwords.set(group, state, user, password, call);
+        onChanged.accept(state);
     }
 
     @Override
@@ -133,16 +138,19 @@ final class LinuxUsers implements UserAccounts {
     public void copyPassword(Path database, boolean keepRid, String group, Path state, String user, Call call)
             throws HostException {
         passwords.copy(database, keepRid, group, state, user, call);
+        onChanged.accept(state);
     }
 
     @Override
     public void setServerSid(String group, Path state, String sid, Call call) throws HostException {
         passwords.setSid(group, state, sid, call);
+        onChanged.accept(state);
     }
 
     @Override
     public void removePassword(String group, Path state, String user, Call call) throws HostException {
         passwords.remove(group, state, user, call);
+        onChanged.accept(state);
     }
 
     @Override

@@ -421,6 +421,17 @@ public enum ReasonCode {
             "A share or LUN is broken on the volume, or a resource was skipped",
             "[Repair or remove it](runbook.md#a-share-or-lun-is-offline). After `--skip`, run `sfo resume`",
             Weight.WARNS),
+    LUN_REPLACED(
+            Area.HOST,
+            "A LUN's file was replaced, renamed or deleted while it was served. Initiators still use the original",
+            "[Choose a version](restoring.md#a-lun) with `sfo target resolve`",
+            Weight.WARNS,
+            Weight.BLOCKS),
+    SHARE_REPLACED(
+            Area.HOST,
+            "A share's directory was moved away and replaced. Clients may still use the original",
+            "[Move it back](restoring.md#a-share), or run `sfo share reopen`",
+            Weight.WARNS),
     SHARE_UNWRITABLE(
             Area.HOST,
             "Only root can write to the directory of a writable share, and no client acts as root",

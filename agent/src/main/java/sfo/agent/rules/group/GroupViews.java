@@ -182,7 +182,12 @@ public final class GroupViews {
             return GroupState.STANDING_BY;
         }
         if (!k.state().claim().appliance().equals(definition.home())
-                && reasons.stream().noneMatch(ReasonCode.anyOf(ReasonCode.RESOURCE_OFFLINE, ReasonCode.NOT_SERVED))) {
+                && reasons.stream()
+                        .noneMatch(ReasonCode.anyOf(
+                                ReasonCode.RESOURCE_OFFLINE,
+                                ReasonCode.NOT_SERVED,
+                                ReasonCode.LUN_REPLACED,
+                                ReasonCode.SHARE_REPLACED))) {
             return GroupState.FAILED_OVER;
         }
         return reasons.isEmpty() ? GroupState.NORMAL : GroupState.DEGRADED;

@@ -17,6 +17,7 @@ import sfo.agent.group.GroupsPart;
 import sfo.agent.operations.GrowthOperations;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.rules.definition.GrowthRules;
+import sfo.agent.rules.definition.TargetRules;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.member.core.Answers;
 import sfo.ops.api.Call;
@@ -220,6 +221,7 @@ public final class LocalGrowth implements GrowthOperations {
                     Lun lun = GrowthRules.lun(definition, target, number).withBytes(bytes);
                     return part.runner()
                             .waiting(() -> {
+                                part.host().restores().requireResolved(group, TargetRules.need(definition, target));
                                 part.host().lunFiles().grow(group, lun, Call.within(Duration.ofMinutes(10)));
                                 return lun;
                             })

@@ -25,6 +25,7 @@ import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.member.core.Answers;
+import sfo.agent.rules.readiness.HostRules;
 import sfo.agent.rules.readiness.ReplicaRules;
 import sfo.agent.rules.readiness.UndoRules;
 import sfo.agent.runtime.AgentContext;
@@ -199,6 +200,21 @@ public final class LocalVolumes implements VolumeOperations {
                         .besides(failed.reasons()));
     }
 
+    /** A failure here must not count as a failed creation, which would discard the replicas. */
+    private CompletionStage<Answer> identify(String group, List<Volume> volumes, Answer created) {
+        if (created.exit() != ExitCode.DONE) {
+            return CompletableFuture.completedFuture(created);
+        }
+        return part.runner()
+                .blocking(() -> {
+                    for (Volume volume : volumes) {
+                        host().restores().identifyNewVolume(group, volume.name(), Call.within(LIMIT));
+                    }
+                    return created;
+                })
+                .exceptionally(e -> created.besides(List.of(HostRules.incomplete(access.self(), Failures.why(e)))));
+    }
+
     private CompletionStage<Answer> provision(
             Requests.NewVolumes n, GroupViews.Known s, List<Volume> volumes, Operator by, Consumer<Progress> progress) {
         GroupDefinition group = s.state().definition().orElseThrow();
@@ -221,6 +237,7 @@ public final class LocalVolumes implements VolumeOperations {
                         d -> DefinitionRules.withVolumes(d, volumes, n.pattern()),
                         notes + made(n, volumes),
                         by))
+                .thenCompose(answer -> identify(n.group(), volumes, answer))
                 .exceptionally(e -> Answer.of(
                         ExitCode.ROLLED_BACK,
                         (volumes.size() == 1

@@ -1,0 +1,33 @@
+package sfo.ops.api;
+
+import sfo.protocol.model.IscsiTarget;
+import sfo.protocol.model.Lun;
+
+/** An operator's decisions about files that were restored on a served volume. Outcomes are returned as text for people. */
+public interface Restores {
+    /** For a host whose servers keep no files open. */
+    Restores NONE = new Restores() {};
+
+    enum LunVersion {
+        ORIGINAL,
+        RESTORED,
+        /** The restored file, even if the original cannot be kept. */
+        RESTORED_WITH_LOSS
+    }
+
+    /** Distinguishes a new, mounted volume from any earlier one, even if it has that volume's files. */
+    default void identifyNewVolume(String group, String volume, Call call) throws HostException {}
+
+    /** Throws if the operator has yet to choose a version of one of the target's LUNs. */
+    default void requireResolved(String group, IscsiTarget target) throws HostException {}
+
+    /** Serves the file that replaced the LUN's, or else the original. The other version is kept. */
+    default String resolveLun(String group, Lun lun, LunVersion version, Call call) throws HostException {
+        throw new HostException("the file of LUN " + lun.number() + " has not been replaced");
+    }
+
+    /** Returns when no server has a replaced directory open. */
+    default String reopenShares(String group, Call call) throws HostException {
+        return "no share's directory has been replaced";
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package sfo.ops.restore;
+
+import org.jspecify.annotations.NullMarked;
