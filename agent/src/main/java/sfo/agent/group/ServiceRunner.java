@@ -124,6 +124,9 @@ final class ServiceRunner {
     private ServiceRun outcome(GroupDefinition definition, AutoService service, ServiceRun run) throws TakenAway {
         String group = definition.name();
         try {
+            if (!service.destination().isEmpty()) {
+                host.requireDestination(group, service, Call.within(LONG));
+            }
             String text = switch (service.kind()) {
                 case SNAP -> snap(group, service, run.started());
                 case SCRUB -> scrub(definition, service);

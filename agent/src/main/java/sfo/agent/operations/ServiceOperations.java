@@ -18,4 +18,7 @@ public interface ServiceOperations {
 
     /** Runs it once, now; ends with it. */
     CompletionStage<Answer> runService(String group, String name, Requests.Operator by);
+
+    /** Lets the service write to a destination that holds another volume's data. */
+    CompletionStage<Answer> adoptDestination(String group, String name, boolean acceptLoss, Requests.Operator by);
 }

@@ -27,4 +27,7 @@ public interface ShareOperations {
     CompletionStage<Answer> joinDomain(Requests.Join join, Requests.Operator by);
 
     CompletionStage<Answer> leaveDomain(String group, Requests.Operator by);
+
+    /** Restarts the servers that still have a replaced directory open. */
+    CompletionStage<Answer> reopenShares(String group, Requests.Operator by);
 }

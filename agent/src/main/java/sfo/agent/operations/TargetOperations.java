@@ -23,4 +23,8 @@ public interface TargetOperations {
 
     /** Adds a target whose LUN files exist. {@code secret} is a file with the secret of its CHAP user, if it has one. */
     CompletionStage<Answer> importTarget(String group, IscsiTarget target, Optional<Path> secret, Requests.Operator by);
+
+    /** Chooses between a LUN's original file and the one that replaced it. */
+    CompletionStage<Answer> resolveLun(
+            String group, String target, int number, boolean restored, boolean acceptLoss, Requests.Operator by);
 }

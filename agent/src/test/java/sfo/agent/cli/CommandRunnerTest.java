@@ -809,6 +809,9 @@ class CommandRunnerTest {
             Map.entry("alert test", ""),
             Map.entry("cdp grow", "tank --size +1G"),
             Map.entry("target grow", "g1 vm --lun 1 --size +1G"),
+            Map.entry("target resolve", "g1 vm --lun 1 --use restored"),
+            Map.entry("share reopen", "g1"),
+            Map.entry("auto adopt", "g1 nightly"),
             Map.entry("cdp convert", "tank"),
             Map.entry("cdp destroy", "tank"),
             Map.entry("backup now", ""),
@@ -853,6 +856,9 @@ class CommandRunnerTest {
             "cdp grow",
             "cdp convert",
             "target grow",
+            "target resolve",
+            "share reopen",
+            "auto adopt",
             "cdp destroy");
 
     private static final Set<String> LEAD_TO_OTHERS = Set.of(

@@ -711,4 +711,20 @@ public final class FakeOperations
             String group, IscsiTarget target, Optional<Path> secret, Requests.Operator by) {
         return act(target, by);
     }
+
+    @Override
+    public CompletionStage<Answer> adoptDestination(String g, String n, boolean acceptLoss, Requests.Operator by) {
+        return act("adopt destination " + g + "/" + n + " " + acceptLoss, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> reopenShares(String g, Requests.Operator by) {
+        return act("reopen shares " + g, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> resolveLun(
+            String g, String n, int lun, boolean restored, boolean acceptLoss, Requests.Operator by) {
+        return act("resolve " + g + "/" + n + "/" + lun + " " + restored + " " + acceptLoss, by);
+    }
 }

@@ -196,7 +196,8 @@ class AutoIT {
                 onA("auto run demo " + name);
             }
             if (name.equals("h-sync")) {
-                assertThat(inside("a", "diff -r " + VOLUME + "/data " + vault)).isEmpty();
+                assertThat(inside("a", "diff -r -x .sfo " + VOLUME + "/data " + vault))
+                        .isEmpty();
             }
         }
         onA("auto run demo h-tier");
@@ -239,7 +240,7 @@ class AutoIT {
         sfo.awaitMirrors("a", "b", LIMIT);
         awaitWaiting("a", "h-sync");
         onA("auto run demo h-sync");
-        assertThat(inside("a", "diff -r " + VOLUME + "/data " + vault)).isEmpty();
+        assertThat(inside("a", "diff -r -x .sfo " + VOLUME + "/data " + vault)).isEmpty();
         // a volume that is full, at the end: so small a btrfs stays short of room afterwards
         inside(
                 "a",

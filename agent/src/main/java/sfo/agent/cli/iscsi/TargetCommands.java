@@ -38,6 +38,7 @@ import sfo.protocol.model.Names;
             TargetCommands.ListVerb.class,
             TargetCommands.SetVerb.class,
             GrowLun.class,
+            ResolveLun.class,
             TargetCommands.Destroy.class
         })
 public final class TargetCommands extends CommandGroup {

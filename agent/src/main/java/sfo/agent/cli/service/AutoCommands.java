@@ -42,6 +42,7 @@ import sfo.protocol.model.ServiceRun;
             AutoCommands.Show.class,
             AutoCommands.Create.class,
             AutoCommands.Run.class,
+            AutoCommands.Adopt.class,
             AutoCommands.Enable.class,
             AutoCommands.Disable.class,
             AutoCommands.Destroy.class
@@ -418,6 +419,31 @@ final class AutoCommands extends CommandGroup {
                     .await(operations()
                             .services()
                             .runService(view.group(), view.service().name(), operator()));
+        }
+    }
+
+    @Command(
+            name = "adopt",
+            description = "Let a sync or tiering service write to a destination that holds another volume's data.",
+            footer = {"", "Example: sfo auto adopt g1 offsite"})
+    static final class Adopt extends OnService {
+        @Option(
+                names = "--accept-loss",
+                description = "Proceed even if the next run deletes or overwrites files at the destination.")
+        boolean acceptLoss;
+
+        @Override
+        protected Answer run() {
+            ServiceView view = found();
+            AutoService service = view.service();
+            String question = "Let volume " + service.volume() + " take over the destination of " + service.name() + "?"
+                    + (acceptLoss ? " The next run may delete or overwrite the files there." : "");
+            return session().confirmed(question, yes)
+                    ? session()
+                            .await(operations()
+                                    .services()
+                                    .adoptDestination(view.group(), service.name(), acceptLoss, operator()))
+                    : Session.unchanged();
         }
     }
 

@@ -33,6 +33,7 @@ import sfo.protocol.model.Share;
             ShareImport.class,
             ShareCommands.ListVerb.class,
             ShareCommands.SetVerb.class,
+            ReopenShares.class,
             ShareCommands.Destroy.class
         })
 final class ShareCommands extends CommandGroup {

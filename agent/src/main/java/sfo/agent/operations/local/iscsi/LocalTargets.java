@@ -13,9 +13,12 @@ import java.util.stream.Collectors;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.operations.TargetOperations;
 import sfo.agent.operations.local.access.GroupAccess;
+import sfo.agent.operations.local.access.HostAction;
+import sfo.agent.rules.definition.GrowthRules;
 import sfo.agent.rules.definition.TargetRules;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.Restores;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
@@ -108,6 +111,22 @@ public final class LocalTargets implements TargetOperations {
                 d -> TargetRules.without(d, name),
                 "target " + name + " was removed; its LUN files were not deleted",
                 by);
+    }
+
+    @Override
+    public CompletionStage<Answer> resolveLun(
+            String group, String target, int number, boolean restored, boolean acceptLoss, Operator by) {
+        Restores.LunVersion version = !restored
+                ? Restores.LunVersion.ORIGINAL
+                : acceptLoss ? Restores.LunVersion.RESTORED_WITH_LOSS : Restores.LunVersion.RESTORED;
+        return HostAction.run(
+                part,
+                access,
+                group,
+                by,
+                definition -> part.host()
+                        .restores()
+                        .resolveLun(group, GrowthRules.lun(definition, target, number), version, Call.within(LIMIT)));
     }
 
     private static Optional<Path> secret(Optional<Requests.Chap> chap) {

@@ -15,6 +15,7 @@ import sfo.agent.group.Services;
 import sfo.agent.operations.ApplianceOperations;
 import sfo.agent.operations.ServiceOperations;
 import sfo.agent.operations.local.access.GroupAccess;
+import sfo.agent.operations.local.access.HostAction;
 import sfo.agent.rules.definition.AutoRules;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -103,6 +104,20 @@ public final class LocalServices implements ServiceOperations {
             CompletableFuture<Answer> reply = new CompletableFuture<>();
             part.registry().tell(new Groups.ToServices(new Services.RunNow(group, name, reply)));
             return reply;
+        });
+    }
+
+    @Override
+    public CompletionStage<Answer> adoptDestination(String group, String name, boolean acceptLoss, Operator by) {
+        return HostAction.run(part, access, group, by, definition -> {
+            AutoService service = AutoRules.need(definition, name);
+            if (service.destination().isEmpty()) {
+                throw new Invalid(
+                        "auto-service", service.name(), "a --sync or --tier service; others have no destination");
+            }
+            return part.host()
+                    .serviceRuns()
+                    .adoptDestination(group, service, acceptLoss, Call.within(Duration.ofHours(24)));
         });
     }
 

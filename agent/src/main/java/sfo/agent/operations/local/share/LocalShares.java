@@ -13,6 +13,7 @@ import java.util.function.UnaryOperator;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.operations.ShareOperations;
 import sfo.agent.operations.local.access.GroupAccess;
+import sfo.agent.operations.local.access.HostAction;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.agent.rules.member.core.Answers;
 import sfo.agent.rules.readiness.ClientRules;
@@ -173,5 +174,15 @@ public final class LocalShares implements ShareOperations {
     public CompletionStage<Answer> leaveDomain(String group, Operator by) {
         String done = "group " + group + " has left the domain; remove its machine account on a domain controller";
         return access.change(group, DefinitionRules::withoutDomain, done, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> reopenShares(String group, Operator by) {
+        return HostAction.run(
+                part,
+                access,
+                group,
+                by,
+                definition -> part.host().restores().reopenShares(group, Call.within(Duration.ofMinutes(2))));
     }
 }

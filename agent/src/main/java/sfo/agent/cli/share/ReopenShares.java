@@ -1,0 +1,30 @@
+package sfo.agent.cli.share;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+import sfo.agent.cli.command.Session;
+import sfo.agent.cli.command.Subcommand;
+import sfo.protocol.control.Answer;
+import sfo.protocol.model.Names;
+
+/** {@code sfo share reopen}: serves the directories that replaced those of the group's shares. */
+@Command(
+        name = "reopen",
+        description =
+                "Serve the new directory of each share whose directory was replaced. The share's server restarts.",
+        footer = {"", "Example: sfo share reopen g1"})
+final class ReopenShares extends Subcommand {
+    @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
+    String group = "";
+
+    @Override
+    protected Answer run() {
+        Names.name("group", group);
+        known(group);
+        String question =
+                "Restart the servers of the replaced shares in group " + group + "? Their clients must reconnect.";
+        return session().confirmed(question, yes)
+                ? session().await(operations().shares().reopenShares(group, operator()))
+                : Session.unchanged();
+    }
+}

@@ -1,0 +1,44 @@
+package sfo.agent.operations.local.access;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.slf4j.LoggerFactory;
+import sfo.agent.group.GroupsPart;
+import sfo.ops.api.HostException;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Requests;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
+
+/** Something that an operator has the active appliance do, without a change to the group's definition. */
+@FunctionalInterface
+public interface HostAction {
+    /** Returns the outcome, for people. It may block for a long time. */
+    String perform(GroupDefinition group) throws HostException;
+
+    /** Refuses unless the group is served here and no operation is in progress. */
+    static CompletionStage<Answer> run(
+            GroupsPart part, GroupAccess access, String group, Requests.Operator by, HostAction action) {
+        return access.snapshot(group).thenCompose(known -> {
+            Optional<Answer> refused = access.notNow(group, known);
+            if (refused.isPresent()) {
+                return CompletableFuture.completedFuture(refused.get());
+            }
+            return part.runner().waiting(() -> {
+                try {
+                    String outcome = action.perform(known.state().definition().orElseThrow());
+                    LoggerFactory.getLogger(HostAction.class)
+                            .info("group {}, at the request of {}: {}", group, by.user(), outcome);
+                    return Answer.of(ExitCode.DONE, outcome);
+                } catch (Invalid e) {
+                    return Answer.invalid(e);
+                } catch (HostException e) {
+                    return Answer.refused(String.valueOf(e.getMessage()), List.of());
+                }
+            });
+        });
+    }
+}
