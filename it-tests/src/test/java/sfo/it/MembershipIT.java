@@ -231,6 +231,26 @@ class MembershipIT {
         }
     }
 
+    @Test
+    @LongTest
+    void aRenumberedApplianceReplacesItsFormerAddress() {
+        try (Site site = new Site(folder, "a", "b")) {
+            AgentProcess a = site.start("a");
+            a.awaitMembers("a=up");
+            AgentProcess b = site.start("b");
+            a.awaitMembers("a=up b=up");
+            b.kill();
+            site.renumber("b");
+            AgentProcess renumbered = site.start("b");
+            renumbered.awaitLog("member b at");
+
+            a.kill();
+
+            site.start("a").awaitMembers("a=up b=up");
+            renumbered.awaitMembers("a=up b=up");
+        }
+    }
+
     private static Hello.Cluster cluster(AgentProcess agent) {
         // a hello that a busy machine answers too late is asked again
         return Awaitility.await()

@@ -23,11 +23,10 @@ final class JoinPart implements Part {
         Renewals renewals = new Renewals(agent.settings(), agent.helloClient());
         endpoints.addAll(List.of(renewals.endpoint(), renewals.webEndpoint()));
         Settings.Joining joining = agent.settings().joining();
-        if (joining.peersFile().isPresent()) {
-            Introductions introductions = new Introductions(agent.peerRegistry(), agent.helloClient());
-            agent.hellos().add(introductions::sighted);
-            endpoints.add(introductions.endpoint());
-        }
+
+        Introductions introductions = new Introductions(agent.peerRegistry(), agent.helloClient());
+        agent.hellos().add(introductions::sighted);
+        endpoints.add(introductions.endpoint());
         if (joining.authorityKey().isPresent()) {
             service = Optional.of(JoinService.start(agent.peerRegistry(), Clock.systemUTC()));
         }

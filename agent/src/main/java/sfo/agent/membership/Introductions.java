@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -13,7 +14,8 @@ import sfo.protocol.peer.Introduction;
 
 /**
  * Makes an appliance known to its peers. A new appliance learns all earlier ones when it joins, and introduces itself to
- * each whenever that peer has started, so a peer that was down during the join catches up.
+ * each whenever that peer has started, so a peer that was down during the join catches up. Both sides also learn
+ * whether the addresses in their settings agree.
  */
 public final class Introductions {
     private static final Logger log = LoggerFactory.getLogger(Introductions.class);
@@ -41,6 +43,7 @@ public final class Introductions {
         var unused = client.post(peer, Introduction.PATH, registry.self(), Introduction.Reply.class)
                 .whenComplete((reply, error) -> {
                     if (error == null) {
+                        registry.compare(peer.appliance(), reply.listed().orElseGet(registry::self), registry.self());
                         if (!reply.refusal().isEmpty()) {
                             log.warn(
                                     "{} does not accept this appliance as a peer: {}",
@@ -68,9 +71,15 @@ public final class Introductions {
         }
         try {
             if (registry.find(caller).isEmpty()) {
+                if (registry.settings().joining().peersFile().isEmpty()) {
+                    return new Introduction.Reply("its settings do not list " + caller + " under sfo.peers");
+                }
                 registry.add(PeerRegistry.peer(introduction));
             }
-            return new Introduction.Reply("");
+            Introduction listed =
+                    PeerRegistry.introduction(registry.find(caller).orElseThrow());
+            registry.compare(registry.settings().appliance(), listed, introduction);
+            return new Introduction.Reply("", Optional.of(listed));
         } catch (Invalid e) {
             log.warn("refused {} as a peer: {}", caller, e.getMessage());
             return new Introduction.Reply(String.valueOf(e.getMessage()));

@@ -157,7 +157,11 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
         }
         Long asked = toDown.remove(member.uniqueAddress());
         // one that is missed much later had come back meanwhile
-        if (asked != null && System.nanoTime() - asked < MISSED.toNanos()) {
+        boolean failedOver = asked != null && System.nanoTime() - asked < MISSED.toNanos();
+        // A renumbered appliance never returns at its former address, and that member would keep all others from
+        // joining.
+        boolean formerAddress = !names.containsKey(member.address().toString());
+        if (failedOver || formerAddress) {
             getContext().getLog().warn("removing {} from the cluster", name(member.address()));
             cluster.manager().tell(new Down(member.address()));
         }

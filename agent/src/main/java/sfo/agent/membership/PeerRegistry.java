@@ -6,13 +6,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.config.load.PeersFile;
 import sfo.config.load.Settings;
 import sfo.ops.exec.Durable;
+import sfo.protocol.model.Reason;
 import sfo.protocol.peer.Introduction;
 
 /** The peers of a running agent: those that it loaded, and those that join later. Peers are never removed. Thread-safe. */
@@ -22,6 +25,8 @@ public final class PeerRegistry {
     private final List<Settings.Peer> peers;
     private final Settings settings;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+
+    private final Map<String, Reason> mismatches = new ConcurrentSkipListMap<>();
 
     public PeerRegistry(Settings loaded) {
         peers = new CopyOnWriteArrayList<>(loaded.peers());
@@ -55,6 +60,23 @@ public final class PeerRegistry {
         peers.add(peer);
         log.info("{} at {} is now a peer", peer.appliance(), peer.host());
         listeners.forEach(Runnable::run);
+    }
+
+    /** Records whether the settings of {@code where} list an appliance with the addresses that it uses. */
+    void compare(String where, Introduction listed, Introduction actual) {
+        String key = where + " " + actual.appliance();
+        PeerAddresses.mismatch(where, listed, actual)
+                .ifPresentOrElse(
+                        found -> {
+                            log.warn("{}; {}", found.text(), found.mend());
+                            mismatches.put(key, found);
+                        },
+                        () -> mismatches.remove(key));
+    }
+
+    /** Where this appliance and its peers disagreed about addresses at their last introductions. */
+    public List<Reason> mismatches() {
+        return List.copyOf(mismatches.values());
     }
 
     public Introduction self() {

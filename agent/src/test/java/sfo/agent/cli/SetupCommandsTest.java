@@ -223,7 +223,8 @@ class SetupCommandsTest {
         init();
         Settings a = settings("a1");
         try (HelloClient client = new HelloClient(Tls.context(a.tls()))) {
-            Introductions introductions = new Introductions(new PeerRegistry(a), client);
+            PeerRegistry registry = new PeerRegistry(a);
+            Introductions introductions = new Introductions(registry, client);
             Introduction b = new Introduction("b", network + 2, 7800, 7801, network + 2, false);
 
             assertThat(introductions.receive("c", b).refusal()).contains("cannot introduce b");
@@ -232,6 +233,12 @@ class SetupCommandsTest {
             introductions.receive("b", new Introduction("b", network + 9, 7800, 7801, network + 9, false));
 
             assertThat(settings("a1").peers()).containsExactly(PeerRegistry.peer(b));
+            assertThat(registry.mismatches()).singleElement().satisfies(found -> {
+                assertThat(found.code()).isEqualTo("PEER-ADDRESS-DIFFERS");
+                assertThat(found.text()).contains(network + 2, network + 9);
+            });
+            assertThat(introductions.receive("b", b).listed()).contains(b);
+            assertThat(registry.mismatches()).isEmpty();
         }
     }
 

@@ -5,7 +5,9 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 import sfo.agent.lab.EmbeddedLab;
@@ -21,6 +23,7 @@ public final class Site implements AutoCloseable {
     private final Path folder;
     private final List<String> names;
     private final String network = EmbeddedLab.loopbackNetwork();
+    private final Set<String> renumbered = new HashSet<>();
     private final HelloClient client;
     private final List<AgentProcess> started = new ArrayList<>();
 
@@ -41,7 +44,13 @@ public final class Site implements AutoCloseable {
     }
 
     public String address(String name) {
-        return network + (1 + names.indexOf(name));
+        return network + (1 + names.indexOf(name) + (renumbered.contains(name) ? names.size() : 0));
+    }
+
+    /** Gives an appliance another address in every settings file. Running agents keep the old one. */
+    public void renumber(String name) {
+        renumbered.add(name);
+        names.forEach(this::writeSettings);
     }
 
     /** As others see it, for a hello. */

@@ -116,6 +116,11 @@ public enum ReasonCode {
             Weight.WARNS),
     MEMBER_SILENT(
             Area.OWNERSHIP, "A member sends no heartbeats", "Start its agent or repair the network", Weight.BLOCKS),
+    PEER_ADDRESS_DIFFERS(
+            Area.OWNERSHIP,
+            "An appliance uses other addresses or ports than a peer's settings list for it",
+            "[Correct the settings](rebuilding.md#an-appliance-gets-new-addresses) and restart that agent",
+            Weight.WARNS),
     NO_MAJORITY(
             Area.OWNERSHIP,
             "Too few voters are available for a failover, a move, a change or the lease",

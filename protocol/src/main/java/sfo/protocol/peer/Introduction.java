@@ -1,6 +1,7 @@
 package sfo.protocol.peer;
 
 import java.util.Objects;
+import java.util.Optional;
 
 /** How to reach an appliance. It posts this as JSON to each peer's hello port. Fields are append-only. */
 public record Introduction(
@@ -13,6 +14,13 @@ public record Introduction(
         Objects.requireNonNull(mirrorAddress, "mirrorAddress");
     }
 
-    /** @param refusal empty if the receiver now knows the appliance */
-    public record Reply(String refusal) {}
+    /**
+     * @param refusal empty if the receiver now knows the appliance
+     * @param listed the appliance as the receiver's settings list it; empty from older agents
+     */
+    public record Reply(String refusal, Optional<Introduction> listed) {
+        public Reply(String refusal) {
+            this(refusal, Optional.empty());
+        }
+    }
 }

@@ -60,7 +60,8 @@ final class Secondary {
             String export = export(side, claim, before.session(), before.base());
             return new Target(volume.name(), mirror.address(), volume.port(), export);
         }
-        if (!equal && before.volume().bytes() == volume.bytes() && offers(side, before, claim, call)) {
+        boolean sameAddress = before.target().map(Target::host).equals(Optional.of(mirror.address()));
+        if (!equal && before.volume().bytes() == volume.bytes() && sameAddress && offers(side, before, claim, call)) {
             // asked again while its primary is on the way: an export that is closed under it may hang the daemon
             return before.target().orElseThrow();
         }

@@ -83,7 +83,14 @@ public final class LocalAppliance implements ApplianceOperations {
                         around.services().wrong().getOrDefault(name, List.of()))
                 .flatMap(List::stream)
                 .toList();
-        return GroupViews.view(s, access.self(), faults, around.found().getOrDefault(name, List.of()))
+        return GroupViews.view(
+                        s,
+                        access.self(),
+                        faults,
+                        Stream.concat(
+                                        agent.peerRegistry().mismatches().stream(),
+                                        around.found().getOrDefault(name, List.of()).stream())
+                                .toList())
                 .withDrill(drill);
     }
 
