@@ -26,8 +26,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import sfo.agent.failover.StepRunner.Outcome;
 import sfo.agent.rules.saga.AdjustResult;
+import sfo.agent.rules.saga.Adjustment;
 import sfo.agent.rules.saga.Planner;
 import sfo.agent.rules.saga.RepairRules;
 import sfo.agent.rules.saga.SagaDecision;
@@ -42,6 +44,7 @@ import sfo.agent.rules.saga.SagaRequest.Prepare;
 import sfo.agent.rules.saga.SagaRules;
 import sfo.agent.rules.saga.SagaState;
 import sfo.protocol.events.SagaEvent;
+import sfo.protocol.model.Reason;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Phase;
 import sfo.protocol.plan.Plan;
@@ -378,7 +381,8 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
 
     private void carryOut(SagaState state, SagaEffect act) {
         if (act instanceof SagaEffect.TakeCheckpoint) {
-            inspectAll(state.plan().steps(), SagaInput.CheckpointTaken::new);
+            inspectAll(
+                    state.plan().steps(), CompletableFuture.completedFuture(List.of()), SagaInput.CheckpointTaken::new);
         } else if (act instanceof SagaEffect.Apply a) {
             applied(a.step(), runner.apply(saga, a.step(), unless(state, a.step())));
         } else if (act instanceof SagaEffect.Settle a) {
@@ -461,7 +465,8 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
         SagaInput input(Map<String, Facts> before, String error);
     }
 
-    private void inspectAll(List<Step> steps, Inspected then) {
+    /** @param obstacles any of them fails the inspection */
+    private void inspectAll(List<Step> steps, CompletionStage<List<Reason>> obstacles, Inspected then) {
         Map<String, CompletableFuture<Facts>> facts = new HashMap<>();
         for (Step step : steps) {
             if (step.resource().isProof()) {
@@ -474,14 +479,21 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
                             .orElseGet(() -> inspect(runner, step)));
         }
         ahead = Ahead.NOTHING;
-        context.pipeToSelf(CompletableFuture.allOf(facts.values().toArray(CompletableFuture[]::new)), (nothing, e) -> {
-            if (e != null) {
-                return new Submit(then.input(Map.of(), cause(e)));
-            }
-            Map<String, Facts> before = new HashMap<>();
-            facts.forEach((step, fact) -> before.put(step, fact.join()));
-            return new Submit(then.input(before, ""));
-        });
+        context.pipeToSelf(
+                CompletableFuture.allOf(facts.values().toArray(CompletableFuture[]::new))
+                        .thenCompose(all -> obstacles),
+                (found, e) -> {
+                    if (e != null) {
+                        return new Submit(then.input(Map.of(), cause(e)));
+                    }
+                    Map<String, Facts> before = new HashMap<>();
+                    facts.forEach((step, fact) -> before.put(step, fact.join()));
+                    return new Submit(then.input(
+                            before,
+                            found.stream()
+                                    .map(reason -> reason.text() + "; " + reason.mend())
+                                    .collect(Collectors.joining(". "))));
+                });
     }
 
     private static CompletableFuture<Facts> inspect(StepRunner runner, Step step) {
@@ -516,7 +528,11 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
         List<Step> added = plan.steps().stream()
                 .filter(s -> state.plan().step(s.id()).isEmpty())
                 .toList();
-        inspectAll(added, (before, error) -> new SagaInput.AdjustPrepared(plan, before, error));
+        List<Resource> restarted = Adjustment.between(state.plan(), plan).restarted(state.plan());
+        inspectAll(
+                added,
+                StartPreflight.ofChange(runner, restarted, plan.appliance()),
+                (before, error) -> new SagaInput.AdjustPrepared(plan, before, error));
     }
 
     /** The first that is missing says enough. */

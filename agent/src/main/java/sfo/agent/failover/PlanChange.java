@@ -11,10 +11,12 @@ import sfo.agent.failover.StepRunner.Outcome;
 import sfo.agent.rules.saga.AdjustResult;
 import sfo.agent.rules.saga.Adjustment;
 import sfo.agent.rules.saga.InterfaceRestart;
+import sfo.agent.rules.saga.PlanVariants;
 import sfo.agent.rules.saga.SagaState;
 import sfo.protocol.events.SagaEvent;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Plan;
+import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
 /** Changes what is served step by step, and reverts the change if a step fails. */
@@ -39,7 +41,12 @@ final class PlanChange {
      */
     static CompletionStage<AdjustResult> back(
             StepRunner runner, String saga, SagaState state, SagaEvent.AdjustIntended intent, String why) {
-        return apply(runner, saga, intent.plan(), state.plan())
+        // A router that is down may have failed the change, and must not fail its rollback.
+        return apply(
+                        runner,
+                        saga,
+                        intent.plan(),
+                        PlanVariants.withFallback(state.plan(), Resource.RaisedInterface.Fallback.CARRIER))
                 .thenCompose(notRestored -> remove(runner, saga, intent.plan(), state.plan(), before(state, intent))
                         .thenApply(notRemoved -> AdjustResult.afterRollback(
                                 why,

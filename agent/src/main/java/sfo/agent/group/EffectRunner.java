@@ -16,6 +16,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import sfo.agent.failover.StartPreflight;
 import sfo.agent.rules.member.Memory;
 import sfo.agent.rules.member.core.Dispatch;
 import sfo.agent.rules.member.core.Input;
@@ -24,6 +25,7 @@ import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.replication.MirrorInput;
 import sfo.agent.rules.readiness.LivenessRules;
 import sfo.agent.rules.readiness.PeerResponse;
+import sfo.agent.rules.readiness.ReleaseRules;
 import sfo.agent.rules.readiness.Verdict;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -215,8 +217,8 @@ final class EffectRunner {
 
     private void inspectMounts(MemberEffect.InspectMounts a) {
         var unused = health.probeNow(a.health())
-                .thenCompose(
-                        probed -> around.runner().blocking(() -> around.host().busyMounts(a.group())))
+                .thenCompose(faults ->
+                        StartPreflight.ofGiver(around.runner(), a.group(), me.self(), ReleaseRules.isFailing(faults)))
                 .toCompletableFuture()
                 .orTimeout(LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                 .exceptionally(e -> List.of(ReasonCode.LOOK_FAILED.blocks(

@@ -32,7 +32,7 @@ final class HealthPoller {
     }
 
     /** Ends after the result has been reported. */
-    CompletionStage<Void> probeNow(MemberEffect.CheckHealth request) {
+    CompletionStage<List<Fault>> probeNow(MemberEffect.CheckHealth request) {
         running = running.handle((faults, error) -> request).thenCompose(next -> start(next, true));
         return report(request, running);
     }
@@ -43,11 +43,12 @@ final class HealthPoller {
                 .toCompletableFuture();
     }
 
-    private CompletionStage<Void> report(MemberEffect.CheckHealth request, CompletableFuture<List<Fault>> check) {
+    private CompletionStage<List<Fault>> report(
+            MemberEffect.CheckHealth request, CompletableFuture<List<Fault>> check) {
         return check.copy()
                 .completeOnTimeout(unknown("they did not end in time"), LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                 .exceptionally(e -> unknown(Failures.why(e)))
-                .thenAccept(faults -> results.accept(new Input.HealthChecked(request.term(), faults)));
+                .whenComplete((faults, never) -> results.accept(new Input.HealthChecked(request.term(), faults)));
     }
 
     private static List<Fault> unknown(String why) {

@@ -19,6 +19,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import sfo.agent.failover.StartPreflight;
 import sfo.agent.rules.drill.DrillRules;
 import sfo.agent.rules.readiness.AccountRules;
 import sfo.agent.rules.readiness.FenceRules;
@@ -50,6 +51,9 @@ final class HostFindings {
                         () -> volumes(group, call),
                         () -> users(group, call),
                         () -> around.host().probeUnits(group, call),
+                        () -> served || !group.members().contains(around.self())
+                                ? List.of()
+                                : StartPreflight.ofReceiver(around.host(), group, around.self(), call),
                         () -> FenceRules.forAutoFailover(
                                 group, around.self(), around.settings().fenceable()),
                         () -> served || !group.replicaHolders().contains(around.self())

@@ -85,6 +85,10 @@ class DomainIT extends LabStories {
         lab.powerOn("a");
         goHome();
         aliceWrites("at-home");
+        awaitMirrors("a", "b");
+        inside("a", "ip", "-n", "sfo-demo", "route", "add", "unreachable", CONTROLLER);
+        assertThat(type("a", "move", "demo", "--dry-run", "--json").out()).contains("WOULD-GO-OFFLINE");
+        inside("a", "ip", "-n", "sfo-demo", "route", "del", "unreachable", CONTROLLER);
         assertThat(HostDump.differences(before, lab.dump("b"))).isEmpty();
         assertThat(filesWith(ADMIN)).allMatch(file -> file.startsWith("controller/"));
         onA("domain leave demo -y");

@@ -202,9 +202,8 @@ class DoneOrUndoneIT extends LabStories {
         try {
             assertThat(somebody.inputReader().readLine()).isEqualTo("stands");
             Exec.Output reply = type("b", "undo", Lab.GROUP);
-            assertThat(reply.exit()).as("%s", reply).isEqualTo(4);
-            assertThat((reply.out() + reply.err()).replaceAll("\\s+", " "))
-                    .contains("failed to stop resources", "sleep");
+            assertThat(reply.exit()).as("%s", reply).isEqualTo(3);
+            assertThat(reply.out() + reply.err()).contains("MOUNT-BUSY", "sleep");
             assertThat(serves("b")).isTrue();
             awaitMore(client, 20);
         } finally {

@@ -73,8 +73,8 @@ class EverydayChangesIT extends AdminScenario {
             lab.powerOn("a");
             awaitMirrors("b", "a");
             changeContent("b");
-            changeNic("a", "undo demo --dry-run");
-            Reply undo = run("b", "undo demo");
+            changeNic("a", "undo demo --force --dry-run");
+            Reply undo = run("b", "undo demo --force");
             assertThat(undo.exit())
                     .as("%s; the log of a: %s", undo.text(), Files.readString(lab.log("a")))
                     .isZero();

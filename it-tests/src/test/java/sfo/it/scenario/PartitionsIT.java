@@ -336,14 +336,11 @@ class PartitionsIT {
 
             inside("a", "umount", "/srv/by-fstab");
             sfo.awaitMirrors("b", "a", LIMIT);
-            sfo.awaitDone("b", LIMIT, "undo", Lab.GROUP, "--dry-run");
             Exec.Output check = lab.sfo("a", LIMIT, List.of("check", Lab.GROUP, "--json"));
             assertThat(check.out() + check.err()).contains("TAKEN-HERE", "ip addr del " + Lab.ADDRESS);
             Exec.Output taken = lab.sfo("b", LIMIT, List.of("undo", Lab.GROUP));
-            assertThat(taken.exit()).as("%s", taken).isEqualTo(4);
-            assertThat((taken.out() + taken.err()).replaceAll("\\s+", " ")).contains("on a, run: sfo history demo");
-            assertThat(sfo.must("a", "history", Lab.GROUP, "--json"))
-                    .contains("in use by this appliance itself, on eth0");
+            assertThat(taken.exit()).as("%s", taken).isEqualTo(3);
+            assertThat(taken.out() + taken.err()).contains("TAKEN-HERE");
             goesOn();
             assertThat(speakers.times("a")).isEmpty();
         }

@@ -45,6 +45,10 @@ public interface Host {
 
     FenceDevices fences();
 
+    default StartChecks startChecks() {
+        return StartChecks.NONE;
+    }
+
     default HealthProbes health() {
         return HealthProbes.NONE;
     }

@@ -27,6 +27,7 @@ import sfo.ops.api.LifeProbe;
 import sfo.ops.api.LunFiles;
 import sfo.ops.api.Restores;
 import sfo.ops.api.ServiceRuns;
+import sfo.ops.api.StartChecks;
 import sfo.ops.api.UserAccounts;
 import sfo.ops.autoservice.VolumeServices;
 import sfo.ops.drill.AfterDrills;
@@ -267,6 +268,11 @@ public final class LinuxHost implements Host, AutoCloseable {
     @Override
     public FenceDevices fences() {
         return fences;
+    }
+
+    @Override
+    public StartChecks startChecks() {
+        return new LinuxStartChecks(exec, settings, network, new FileSystemMount(exec, mirror::disk), offline, units);
     }
 
     @Override

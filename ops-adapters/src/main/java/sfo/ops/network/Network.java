@@ -1,7 +1,12 @@
 package sfo.ops.network;
 
+import java.net.InetAddress;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -9,6 +14,7 @@ import sfo.ops.api.Lack;
 import sfo.ops.api.LifeProbe;
 import sfo.ops.exec.Exec;
 import sfo.protocol.control.Views.NicView;
+import sfo.protocol.model.Cidr;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
@@ -54,6 +60,27 @@ public final class Network implements AutoCloseable {
     /** The missing prerequisites of the network adapters. */
     public List<Lack> lacks() {
         return needs.lacks();
+    }
+
+    /** The other hosts that answer for the addresses of an interface that is open here. */
+    public Map<InetAddress, Set<String>> duplicates(Resource.FreeAddress check, Call call) throws HostException {
+        Namespace group = Namespace.of(check.group());
+        Optional<Ip.Link> link = group.isSound()
+                ? ip.link(group, check.definition().slot(), call).filter(Ip.Link::up)
+                : Optional.empty();
+        if (link.isEmpty()) {
+            return Map.of();
+        }
+        try (Inquiry inquiry = new Inquiry()) {
+            inquiry.neighbours(
+                    group,
+                    link.get(),
+                    check.definition().addresses().stream()
+                            .collect(Collectors.toMap(
+                                    Cidr::address, address -> Frames.address(new byte[address.isV6() ? 16 : 4]))),
+                    call);
+            return inquiry.run(Inquiry.Rhythm.SHORT, answered -> !answered.isEmpty(), call);
+        }
     }
 
     public LifeProbe probe() {

@@ -270,8 +270,8 @@ public enum ReasonCode {
             Weight.BLOCKS),
     MOUNT_BUSY(
             Area.STORAGE,
-            "On undo, a local process or mount is using a volume",
-            "Stop the process or unmount what is named",
+            "A local process or mount is using a volume that must be released",
+            "Stop or unmount what is named, or add `--force` to the move or undo",
             Weight.BLOCKS),
     NOT_FOUND(
             Area.COMMANDS,
@@ -437,6 +437,16 @@ public enum ReasonCode {
             "A share's directory was moved away and replaced. Clients may still use the original",
             "[Move it back](restoring.md#a-share), or run `sfo share reopen`",
             Weight.WARNS),
+    START_BLOCKED(
+            Area.HOST,
+            "A resource could not start, for example because of a duplicate address or a full `/run`",
+            "Correct what is named; see [Pre-flight checks](preflight.md)",
+            Weight.BLOCKS),
+    WOULD_GO_OFFLINE(
+            Area.HOST,
+            "After a move or undo, a share, LUN or unit would be offline, or domain users could not log in",
+            "Repair or remove it, or add `--force`",
+            Weight.BLOCKS),
     SHARE_UNWRITABLE(
             Area.HOST,
             "Only root can write to the directory of a writable share, and no client acts as root",

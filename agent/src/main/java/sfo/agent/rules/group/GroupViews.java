@@ -8,6 +8,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import sfo.agent.rules.health.HealthViews;
 import sfo.agent.rules.readiness.MaintenanceRules;
+import sfo.agent.rules.readiness.ReleaseRules;
 import sfo.agent.rules.readiness.ReplicaRules;
 import sfo.agent.rules.readiness.SpareRules;
 import sfo.agent.rules.readiness.UndoRules;
@@ -49,6 +50,13 @@ public final class GroupViews {
             List<Reason> notes,
             Map<String, Health> health,
             List<String> abstaining) {
+        /** Whether the active appliance reports a fault that a handover may cure. */
+        public boolean isFailing() {
+            return Optional.ofNullable(health.get(state.claim().appliance()))
+                    .filter(report -> ReleaseRules.isFailing(report.faults()))
+                    .isPresent();
+        }
+
         public Known(
                 sfo.agent.rules.group.GroupState state,
                 GroupRules.Standing standing,

@@ -81,7 +81,11 @@ public final class SurveyRules {
 
     /** What would keep the surveyed appliance from receiving the group in an undo or a move. */
     public static List<Reason> forUndo(GroupDefinition group, SurveyView home) {
-        return Stream.concat(Prerequisites.toFailOver(group, home, "").stream(), ofSuccessor(group, home).stream())
+        List<Reason> taken = ReadinessRules.addressesTaken(group, home.nics()).stream()
+                .map(reason -> reason.withRemedy("on " + home.appliance() + ", " + reason.mend()))
+                .toList();
+        return Stream.of(Prerequisites.toFailOver(group, home, ""), ofSuccessor(group, home), taken)
+                .flatMap(List::stream)
                 .filter(reason -> reason.weight() == Weight.BLOCKS)
                 .toList();
     }

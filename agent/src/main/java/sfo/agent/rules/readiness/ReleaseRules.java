@@ -9,7 +9,8 @@ import sfo.protocol.model.ReasonCode;
 
 /** Decides which pre-flight findings refuse a move or an undo, and its dry run. */
 public final class ReleaseRules {
-    private static final Predicate<Reason> FORCEABLE = ReasonCode.anyOf(ReasonCode.MOUNT_BUSY);
+    private static final Predicate<Reason> FORCEABLE =
+            ReasonCode.anyOf(ReasonCode.MOUNT_BUSY, ReasonCode.WOULD_GO_OFFLINE);
     /** A group that is failing has nothing to lose to these. */
     private static final Predicate<Reason> PRECAUTIONS =
             FORCEABLE.or(ReasonCode.anyOf(ReasonCode.GATEWAY_SILENT, ReasonCode.LOOK_FAILED));

@@ -5,6 +5,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import sfo.protocol.model.FailoverInterface;
+import sfo.protocol.plan.Phase;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Resource.MirroredVolume;
@@ -30,6 +31,15 @@ public record Adjustment(List<Step> apply, List<Step> revert) {
                 .toList());
         Collections.reverse(revert);
         return new Adjustment(apply, revert);
+    }
+
+    /** The new form of the servers and interfaces that run under {@code from}, and that this may restart. */
+    public List<Resource> restarted(Plan from) {
+        return apply.stream()
+                .filter(step -> from.step(step.id()).isPresent()
+                        && (step.phase() == Phase.SERVERS || step.phase() == Phase.NETWORK))
+                .map(Step::resource)
+                .toList();
     }
 
     public boolean isNothing() {

@@ -196,7 +196,12 @@ public record SagaState(
         } else if (event instanceof SagaEvent.HandOverEnded e) {
             return next.handing(undo, permitted, Optional.of(e), ended);
         } else if (event instanceof SagaEvent.UndoGivenUp e) {
-            return next.forwardAgain(e.why());
+            // No other appliance would serve the group, so a router that is down does not stop it.
+            return next.adjust(
+                            PlanVariants.withFallback(plan(), Resource.RaisedInterface.Fallback.CARRIER),
+                            before,
+                            adjusting)
+                    .forwardAgain(e.why());
         } else if (event instanceof SagaEvent.Ended e) {
             return next.handing(undo, permitted, handOver, Optional.of(e));
         }

@@ -199,6 +199,14 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
         }
     }
 
+    /** The source of another file system that occupies the mount point. */
+    public Optional<String> foreignMount(MountedVolume resource) throws HostException {
+        Optional<Mounts.Mount> mount = Mounts.at(Path.of(resource.mountPoint()));
+        return mount.isEmpty() || isDeadOf(mount.get(), disk(resource)) || isOf(mount.get(), disk(resource))
+                ? Optional.empty()
+                : mount.map(Mounts.Mount::source);
+    }
+
     private Path disk(MountedVolume resource) {
         return disks.apply(resource.group(), resource.volume());
     }

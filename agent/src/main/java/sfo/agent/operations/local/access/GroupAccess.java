@@ -9,10 +9,14 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import sfo.agent.failover.StartPreflight;
 import sfo.agent.group.GroupMember;
 import sfo.agent.group.Groups;
 import sfo.agent.group.GroupsPart;
+import sfo.agent.rules.definition.SkipRules;
 import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.member.core.Answers;
@@ -138,6 +142,33 @@ public final class GroupAccess {
                         .thenApply(groups ->
                                 groups.stream().anyMatch(group -> group.heard().contains(appliance)))
                         .exceptionally(unreadable -> false);
+    }
+
+    /** What speaks against stopping a group that is served here, and starting it again. */
+    CompletionStage<List<Reason>> releaseObstacles(GroupViews.Known known) {
+        return known.standing() != Standing.HOLDS
+                        || known.state().openOperation().isPresent()
+                ? CompletableFuture.completedFuture(List.of())
+                : StartPreflight.ofGiver(
+                        part.runner(),
+                        SkipRules.without(
+                                known.state().definition().orElseThrow(),
+                                known.state().skipped()),
+                        self(),
+                        known.isFailing());
+    }
+
+    /** Runs {@code next}, which stops the group, unless the pre-flight checks find something {@code relevant}. */
+    public CompletionStage<Answer> ifReleasable(
+            String group, Predicate<Reason> relevant, Supplier<CompletionStage<Answer>> next) {
+        return ifKnown(
+                group,
+                known -> releaseObstacles(known)
+                        .thenApply(found -> found.stream().filter(relevant).toList())
+                        .thenCompose(found -> found.isEmpty()
+                                ? next.get()
+                                : CompletableFuture.completedFuture(Answer.refused(
+                                        "cannot stop group " + group + ". No changes were made.", found))));
     }
 
     public Path mountPoint(String group, String volume) {

@@ -21,6 +21,7 @@ import sfo.agent.rules.group.SurveyRules;
 import sfo.agent.rules.readiness.CheckVerdict;
 import sfo.agent.rules.readiness.HostRules;
 import sfo.agent.rules.readiness.MaintenanceRules;
+import sfo.agent.rules.readiness.ReleaseRules;
 import sfo.agent.rules.readiness.UndoRules;
 import sfo.ops.api.Call;
 import sfo.protocol.control.Answer;
@@ -127,20 +128,19 @@ public final class HealthChecks {
     }
 
     /** What would make an undo fail after it has interrupted clients. */
-    public CompletionStage<List<Reason>> undoObstacles(String name) {
-        return access.snapshot(name).thenCompose(known -> {
-            if (known.standing() != Standing.HOLDS) {
-                return completedFuture(List.of());
-            }
-            GroupDefinition group = known.state().definition().orElseThrow();
-            return part.runner()
-                    .blocking(() -> part.host().busyMounts(group))
-                    .exceptionally(e -> incomplete(Failures.why(e)))
-                    .thenCombine(
-                            obstaclesAtHome(group, known.heard()),
-                            (busy, home) ->
-                                    Stream.concat(busy.stream(), home.stream()).toList());
-        });
+    public CompletionStage<List<Reason>> undoObstacles(String name, boolean force) {
+        return access.snapshot(name)
+                .thenCompose(known -> known.standing() != Standing.HOLDS
+                        ? completedFuture(List.of())
+                        : access.releaseObstacles(known)
+                                .thenCombine(
+                                        obstaclesAtHome(
+                                                known.state().definition().orElseThrow(), known.heard()),
+                                        (here, home) -> ReleaseRules.weighed(
+                                                Stream.concat(here.stream(), home.stream())
+                                                        .toList(),
+                                                force,
+                                                known.isFailing())));
     }
 
     private CompletionStage<List<Reason>> obstaclesAtHome(GroupDefinition group, List<String> heard) {

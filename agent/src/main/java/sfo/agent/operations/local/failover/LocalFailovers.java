@@ -30,6 +30,8 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 
 /** Passes failover and recovery requests to the group's actor, and adds the findings of host probes to its answers. */
 public final class LocalFailovers implements FailoverOperations {
@@ -71,7 +73,7 @@ public final class LocalFailovers implements FailoverOperations {
                 group,
                 access.wish(group, false, new OperatorRequest.ShowPlan(undo), GroupAccess::unseen)
                         .thenCompose(plan -> undo && plan.exit() == ExitCode.DONE
-                                ? health.undoObstacles(group).thenApply(plan::besides)
+                                ? health.undoObstacles(group, false).thenApply(plan::besides)
                                 : CompletableFuture.completedFuture(plan)));
     }
 
@@ -85,9 +87,29 @@ public final class LocalFailovers implements FailoverOperations {
 
     @Override
     public CompletionStage<Answer> undo(Requests.Undo undo, Operator by, Consumer<Progress> progress) {
+        return access.ifKnown(undo.group(), known -> {
+            boolean atHome = known.state().definition().orElseThrow().home().equals(access.self());
+            if (undo.dryRun() || atHome || known.state().openOperation().isPresent()) {
+                return submit(undo, by, progress);
+            }
+            return health.undoObstacles(undo.group(), undo.force()).thenCompose(found -> {
+                // The group's actor decides whether the home is there and idle.
+                List<Reason> refusing = UndoRules.refusing(found, Optional.empty(), true).stream()
+                        .filter(ReasonCode.anyOf(ReasonCode.HOME_SILENT, ReasonCode.HOME_BUSY)
+                                .negate())
+                        .toList();
+                return refusing.isEmpty()
+                        ? submit(undo, by, progress)
+                        : CompletableFuture.completedFuture(
+                                Answer.refused("The undo would fail. No changes were made.", refusing));
+            });
+        });
+    }
+
+    private CompletionStage<Answer> submit(Requests.Undo undo, Operator by, Consumer<Progress> progress) {
         return access.wish(undo.group(), false, new OperatorRequest.Undo(undo, by), progress)
                 .thenCompose(answer -> undo.dryRun() && answer.exit() == ExitCode.DONE
-                        ? health.undoObstacles(undo.group())
+                        ? health.undoObstacles(undo.group(), undo.force())
                                 .thenApply(found -> UndoRules.refusing(found, Optional.empty(), true)
                                                 .isEmpty()
                                         ? answer.besides(found)

@@ -15,7 +15,6 @@ import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.group.RedundancyRules;
 import sfo.agent.rules.group.SurveyRules;
-import sfo.agent.rules.health.Ladder;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.readiness.ClientRules;
 import sfo.agent.rules.readiness.MoveRules;
@@ -160,15 +159,9 @@ public final class LocalMoves implements MoveOperations {
                                 .orElseGet(() -> List.of(MoveRules.destinationSilent(to, group.name()))));
                         MoveRules.stillJoining(to, members).ifPresent(reasons::add);
                         // A group that is failing has nothing to lose to a router that is down.
-                        reasons.removeIf(reason -> ReasonCode.GATEWAY_SILENT.isOf(reason) && isFailing(known));
+                        reasons.removeIf(reason -> ReasonCode.GATEWAY_SILENT.isOf(reason) && known.isFailing());
                     }
                     return reasons;
                 });
-    }
-
-    private static boolean isFailing(GroupViews.Known known) {
-        return Optional.ofNullable(known.health().get(known.state().claim().appliance()))
-                .flatMap(health -> Ladder.cause(health.faults()))
-                .isPresent();
     }
 }

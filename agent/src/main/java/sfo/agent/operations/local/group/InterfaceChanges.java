@@ -6,12 +6,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import sfo.agent.failover.StartPreflight;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.rules.definition.InterfaceRules;
 import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.saga.InterfaceRestart;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
 import sfo.protocol.control.Requests;
@@ -73,6 +75,9 @@ final class InterfaceChanges {
             List<Reason> reasons = InterfaceRules.against(before, after, change.slot(), active, surveys);
             return reasons.isEmpty() && active.isPresent()
                     ? probe(before, InterfaceRules.slot(after, change.slot()))
+                            .thenCompose(found -> found.isEmpty()
+                                    ? restartObstacles(before, InterfaceRules.slot(after, change.slot()))
+                                    : completedFuture(found))
                     : completedFuture(reasons);
         });
     }
@@ -92,5 +97,14 @@ final class InterfaceChanges {
                         ? List.of()
                         : List.of(ReasonCode.ADDRESS_ANSWERS.blocks(
                                 outcome.error(), "choose an address that no host uses")));
+    }
+
+    private CompletionStage<List<Reason>> restartObstacles(GroupDefinition before, FailoverInterface slot) {
+        return InterfaceRestart.differs(InterfaceRules.slot(before, slot.slot()), slot, access.self())
+                ? StartPreflight.ofChange(
+                        part.runner(),
+                        List.of(new Resource.FreeAddress(before.name(), slot, access.self())),
+                        access.self())
+                : completedFuture(List.of());
     }
 }

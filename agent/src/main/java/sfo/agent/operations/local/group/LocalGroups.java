@@ -68,7 +68,10 @@ public final class LocalGroups implements GroupOperations {
 
     @Override
     public CompletionStage<Answer> destroyGroup(String group, Operator by, Consumer<Progress> progress) {
-        return access.wish(group, false, new OperatorRequest.Destroy(by), progress);
+        return access.ifReleasable(
+                group,
+                ReasonCode.MOUNT_BUSY::isOf,
+                () -> access.wish(group, false, new OperatorRequest.Destroy(by), progress));
     }
 
     @Override

@@ -73,7 +73,8 @@ record VolumeConversion(GroupsPart part, GroupAccess access, Replicas replicas, 
                         planned -> access.prerequisites.guard(
                                 group,
                                 ManagedDrbdRules.converted(group, former, planned),
-                                () -> ifUsable(group, planned, next))));
+                                () -> access.ifReleasable(
+                                        group.name(), any -> true, () -> ifUsable(group, planned, next)))));
     }
 
     private CompletionStage<Answer> ifUsable(

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import sfo.agent.rules.definition.SkipRules;
 import sfo.agent.rules.group.VoterRules;
 import sfo.agent.rules.member.change.StandbyChange;
 import sfo.agent.rules.member.core.Answers;
@@ -96,8 +97,10 @@ public final class HandoverPreparation {
                     List.of());
         } else {
             operation.enter(new PreparationState.InspectingMounts());
-            context.emit(
-                    new MemberEffect.InspectMounts(operation.get().requestId(), context.definition(), health.check()));
+            context.emit(new MemberEffect.InspectMounts(
+                    operation.get().requestId(),
+                    SkipRules.without(context.definition(), context.journal().skipped()),
+                    health.check()));
         }
     }
 

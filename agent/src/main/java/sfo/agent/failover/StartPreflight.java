@@ -1,0 +1,101 @@
+package sfo.agent.failover;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import sfo.agent.rules.saga.Planner;
+import sfo.ops.api.Call;
+import sfo.ops.api.Host;
+import sfo.ops.api.HostException;
+import sfo.ops.api.StartChecks;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.Volume;
+import sfo.protocol.plan.Resource;
+import sfo.protocol.plan.Step;
+
+/** Asks the host, before a planned operation stops anything, whether the group's resources would start again. */
+public final class StartPreflight {
+    private static final Duration LIMIT = Duration.ofSeconds(10);
+
+    private StartPreflight() {}
+
+    /** What would keep this standby from starting the group. Blocks. */
+    public static List<Reason> ofReceiver(Host host, GroupDefinition group, String self, Call call)
+            throws HostException {
+        // The survey lists the missing tools.
+        return host.startChecks().onHost(resources(host, group, self), call).stream()
+                .filter(ReasonCode.START_BLOCKED::isOf)
+                .toList();
+    }
+
+    /**
+     * What would keep the active appliance from releasing the group, or any appliance from starting it afterwards.
+     *
+     * @param failing whether the group has a fault. It then has nothing to lose, and its volumes may hang.
+     */
+    public static CompletionStage<List<Reason>> ofGiver(
+            StepRunner runner, GroupDefinition group, String self, boolean failing) {
+        Host host = runner.host();
+        return bounded(runner, self, call -> {
+            List<Reason> obstacles = failing || host.isShuttingDown(call)
+                    ? List.of()
+                    : host.startChecks().afterStop(resources(host, group, self), call);
+            return Stream.concat(host.busyMounts(group).stream(), obstacles.stream())
+                    .toList();
+        });
+    }
+
+    /** What would fail a change that may restart these running resources, and then its rollback too. */
+    public static CompletionStage<List<Reason>> ofChange(StepRunner runner, List<Resource> changed, String self) {
+        StartChecks checks = runner.host().startChecks();
+        // A change is how a broken share or LUN is removed, so those do not refuse it.
+        return changed.isEmpty()
+                ? CompletableFuture.completedFuture(List.of())
+                : bounded(
+                        runner,
+                        self,
+                        call -> Stream.concat(
+                                        checks.onHost(changed, call).stream(), checks.afterStop(changed, call).stream())
+                                .filter(reason -> !ReasonCode.WOULD_GO_OFFLINE.isOf(reason))
+                                .distinct()
+                                .toList());
+    }
+
+    private interface Check {
+        List<Reason> run(Call call) throws HostException;
+    }
+
+    private static CompletionStage<List<Reason>> bounded(StepRunner runner, String self, Check check) {
+        return runner.waiting(() -> check.run(Call.within(LIMIT)))
+                .toCompletableFuture()
+                .completeOnTimeout(failed(self, "timed out"), 2 * LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                .exceptionally(e -> failed(self, FailoverSaga.cause(e)));
+    }
+
+    private static List<Reason> failed(String self, String why) {
+        return List.of(ReasonCode.LOOK_FAILED.blocks(
+                "the pre-flight checks on " + self + " could not run: " + why, "run the command again"));
+    }
+
+    private static List<Resource> resources(Host host, GroupDefinition group, String self) {
+        Map<String, String> mounts = group.volumes().stream()
+                .collect(Collectors.toMap(
+                        Volume::name,
+                        volume -> host.mountPoint(group.name(), volume.name()).toString()));
+        return Planner.plan(new Planner.Input(
+                        group, self, self, Claim.NONE, mounts, List.of(), List.of(), Optional.empty()))
+                .steps()
+                .stream()
+                .map(Step::resource)
+                .toList();
+    }
+}
