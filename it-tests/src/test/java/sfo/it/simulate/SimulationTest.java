@@ -154,7 +154,9 @@ class SimulationTest {
                 5_038_547_943L,
                 3_569_454_796L,
                 8_000_001_630L,
-                8_000_001_725L
+                8_000_001_725L,
+                8_000_002_635L,
+                8_000_007_100L
             })
     void schedulesThatOnceFailedHold(long seed) {
         assertThat(Simulation.run(new Core(), seed).violation()).isEmpty();

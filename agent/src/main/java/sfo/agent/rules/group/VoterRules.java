@@ -60,7 +60,8 @@ public final class VoterRules {
         List<Reason> reasons = new ArrayList<>(MaintenanceRules.outages(group, member));
         Set<String> remaining = respondingWithout(known, self, member);
         remaining.removeAll(known.abstaining());
-        boolean needsMajority = group.gated() || (known.state().replicas().enforced() && !group.isSpare(member));
+        boolean needsMajority = group.gated()
+                || ((known.state().replicas().enforced() || !known.state().mayWriteAlone()) && !group.isSpare(member));
         if (needsMajority && group.voters().size() > 2 && !GroupRules.isMajority(group, remaining)) {
             String missing = missing(group, remaining, member);
             reasons.add(ReasonCode.MAINTENANCE_OUTAGE.warns(

@@ -52,10 +52,14 @@ public final class MemberStatus {
     /** What the member waits for; empty if nothing. */
     public static String waitsFor(Member me, GroupState journal, Memory memory, long nanos) {
         if (journal.conflict().isPresent()) {
+            boolean member = journal.definition().orElseThrow().members().contains(me.self());
             return "for an operator: there are two conflicting claims of generation "
                     + journal.claim().generation() + " ("
                     + journal.claim().tag() + " and " + journal.conflict().get().tag()
-                    + "); on the appliance that should be active, run: sfo resolve " + me.group();
+                    + (member
+                            ? "); on the appliance that should be active, run: sfo resolve "
+                            : "); on a member, run: sfo status ")
+                    + me.group();
         }
         if (journal.abstains()) {
             return "to hear from all other members: " + me.self()
