@@ -95,17 +95,23 @@ final class MirrorTasks {
                 mirror().closeTarget(group, volume, false, call());
             }
         } else if (task instanceof MirrorTask.Drop drop) {
-            MirrorState state = mirror().state(group, volume, call());
-            if (drop.appliesTo(state) && state.sync() == Sync.BLOCKED && volume.onLinkLoss() == Volume.LinkLoss.BLOCK) {
-                mirror().distrust(group, volume, call());
-            } else if (drop.appliesTo(state)) {
-                mirror().disconnect(group, volume, call());
+            if (drop.appliesTo(mirror().state(group, volume, call()))) {
+                endLink(group, volume);
             }
         } else if (task instanceof MirrorTask.Destroy) {
             mirror().destroy(group, volume, call());
         } else {
             throw new IllegalStateException("no handler for " + task);
         }
+    }
+
+    /** Also lets the writes complete that wait for the replica under the policy BLOCK. */
+    private void endLink(String group, Volume volume) throws HostException {
+        if (volume.onLinkLoss() == Volume.LinkLoss.BLOCK
+                && mirror().state(group, volume, call()).sync() == Sync.BLOCKED) {
+            mirror().distrust(group, volume, call());
+        }
+        mirror().disconnect(group, volume, call());
     }
 
     private Mirror.OtherSide replica(MirrorMessage.TargetOpened opened, Volume volume) {
@@ -154,7 +160,7 @@ final class MirrorTasks {
     CompletionStage<String> disconnect(String group, Volume volume) {
         return around.runner()
                 .waiting(() -> {
-                    mirror().disconnect(group, volume, call());
+                    endLink(group, volume);
                     return "";
                 })
                 .handle((done, e) -> e == null ? done : message(e));

@@ -252,4 +252,25 @@ class ReplicaVoteIT {
             }
         }
     }
+
+    @Test
+    void disablingTheMirrorReleasesWritesThatThePolicyBlocks() throws Exception {
+        try (ServedGroup site = new ServedGroup("a", "b")) {
+            site.powerOn();
+            site.create("", "--on-link-loss block");
+            try (Workload client = site.lab.writer(Duration.ofMillis(20))) {
+                client.start();
+                site.lab.cutPower("b");
+                awaitReason(site, "a", "NOT-SERVED");
+                site.must("a", "cdp disable demo/tank -y");
+                site.awaitWrite(client);
+                site.lab.powerOn("b");
+                site.must("a", "cdp enable demo/tank -y");
+                site.awaitAllUp();
+                site.awaitReady("a", "b");
+                site.must("a", "move demo --to b -y");
+                site.needNothingLost(client);
+            }
+        }
+    }
 }

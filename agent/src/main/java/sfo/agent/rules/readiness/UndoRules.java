@@ -14,6 +14,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Step;
@@ -158,6 +159,16 @@ public final class UndoRules {
             reasons.add(VoteRules.held(group.name()));
         }
         for (MirrorState state : mirrors) {
+            if (state.sync() == Sync.BLOCKED
+                    && !state.has(MirrorState.Hold.WAITING)
+                    && group.volume(state.volume())
+                            .filter(volume -> volume.onLinkLoss() == Volume.LinkLoss.BLOCK)
+                            .isPresent()) {
+                reasons.add(ReasonCode.NOT_SERVED.warns(
+                        "writes to volume " + state.volume() + " wait for its replica (--on-link-loss block)",
+                        "restore the standby or its link; or, to continue without a replica, run: sfo cdp disable "
+                                + group.name() + "/" + state.volume()));
+            }
             if (state.sync() != Sync.REPLICATING) {
                 reasons.add(ReasonCode.MIRROR_BEHIND.lossy(
                         "volume " + state.volume() + " is not up to date on the standby: it has been " + state.sync()
