@@ -7,11 +7,18 @@ trap '' HUP INT PIPE TERM
 record=$1
 
 # The commands inherit the lock, so the next guard also waits for a command that outlives this one.
-until exec 3>>"$record" || exit; flock --wait "$2" 3 && [[ /dev/fd/3 -ef $record ]]; do
-    if [[ /dev/fd/3 -ef $record ]]; then
+lock() {
+    exec 3>>"$record" || exit 1
+    if ! flock --wait "$1" 3; then
         echo "an earlier suspension has not ended yet" >&2
         exit 1
     fi
+}
+
+lock "$2"
+# The previous guard removes the file that this one has waited for. /dev/fd does not exist without udev.
+while [[ -e /proc/self/fd/3 && ! /proc/self/fd/3 -ef $record ]]; do
+    lock "$2"
 done
 
 resume() {

@@ -25,8 +25,6 @@ import sfo.protocol.model.Volume;
 record DrbdOlderCopy(DrbdVolume side, Volume volume, DrbdLayer layer) {
     private static final Logger LOG = LoggerFactory.getLogger(DrbdOlderCopy.class);
     private static final Duration RESTORE_LIMIT = Duration.ofHours(12);
-    /** A snapshot takes a dozen commands. On a busy host, the rest of a probe's time is too short for them. */
-    private static final Duration SNAPSHOT_LIMIT = Duration.ofSeconds(15);
 
     private Path saving() {
         return side.file.sibling("older");
@@ -50,8 +48,7 @@ record DrbdOlderCopy(DrbdVolume side, Volume volume, DrbdLayer layer) {
     }
 
     /** Takes or drops the snapshot, as the state requires. A failure does not stop a resync, which restores redundancy. */
-    void follow(MirrorRecord record, DrbdStatus now, Call probe) {
-        Call call = Call.of(probe.tag(), SNAPSHOT_LIMIT);
+    void follow(MirrorRecord record, DrbdStatus now, Call call) {
         try {
             if (now.isPrimary() || now.isEqual() || now.hasEveryWrite() || now.isDetached()) {
                 drop(call);
