@@ -79,10 +79,8 @@ final class Mirror {
                     .allMatch(
                             member -> known.maintenance().contains(member) || group.on(member).side.sync == Sync.SOLO);
         }
-        // The model starts no mirror after an override that was rolled back.
-        return standby.get().side.sync == Sync.SOLO
-                || !active.side.claim.equals(active.claim())
-                || linked(active, standby.get());
+
+        return standby.get().side.sync == Sync.SOLO || linked(active, standby.get());
     }
 
     /** A primary whose own disk fails tells its clients so, and goes on mirroring. */
@@ -217,6 +215,7 @@ final class Mirror {
         }
         primary.side.link = opened.target().export();
         primary.side.peer = opened.from();
+        primary.side.claim = opened.claim();
         primary.side.held = primary.side.armed;
         primary.side.is(Sync.SYNCING, primary.node.wall());
         stalledSince = -1;
@@ -250,7 +249,10 @@ final class Mirror {
 
     private static boolean isStandalone(Part primary, Claim claim) {
         Side side = primary.side;
-        return side.role == Role.PRIMARY && side.sync == Sync.SOLO && side.claim.equals(claim) && !side.broken;
+        return side.role == Role.PRIMARY
+                && side.sync == Sync.SOLO
+                && (side.claim.equals(claim) || claim.outranks(side.claim))
+                && !side.broken;
     }
 
     private boolean reaches(Part primary, Part replica, Target target) {

@@ -64,7 +64,7 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
     public boolean holds(PrimaryVolume resource, Facts facts) {
         return facts.get("role").equals("primary")
                 && facts.get("serving").equals("yes")
-                && facts.get("claim").equals(Json.text(resource.claim()));
+                && Claims.continues(Json.read(facts.get("claim"), Claim.class), resource.claim());
     }
 
     @Override

@@ -95,7 +95,7 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
     public boolean holds(PrimaryVolume resource, Facts facts) {
         return facts.get("role").equals("primary")
                 && facts.get("serving").equals("yes")
-                && facts.get("claim").equals(Json.text(resource.claim()));
+                && Claims.continues(Json.read(facts.get("claim"), Claim.class), resource.claim());
     }
 
     @Override
@@ -124,7 +124,11 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
             side.examine(call);
             awaitRelease(side);
             MirrorRecord record = side.needRecord();
-            Claims.refuseStale(record, resource.claim());
+            boolean restarts = record.role() == Role.PRIMARY
+                    && record.ofThisBoot()
+                    && Claims.continues(record.claim(), resource.claim());
+            Claim claim = restarts ? record.claim() : resource.claim();
+            Claims.refuseStale(record, claim);
             if (!side.coreDaemon.running() || record.role() != Role.PRIMARY) {
                 mirror.guard(side, resource.volume()).verify(call);
             }
@@ -141,7 +145,7 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
             boolean inUse = record.role() == Role.PRIMARY && side.coreDaemon.running();
             Volume volume =
                     inUse ? resource.volume().withBytes(record.volume().bytes()) : side.neverShrunk(resource.volume());
-            side.save((record.role() == Role.PRIMARY ? again(side, record, resource) : promoted(side, record, resource))
+            side.save((record.role() == Role.PRIMARY ? again(side, record, claim) : promoted(side, record, resource))
                     .of(volume));
             if (equalToReplica) {
                 mirror.startCore(side, volume, call);
@@ -174,8 +178,8 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
                 .as(Role.PRIMARY, Sync.SOLO, was == Sync.LOST ? since : RecordStamps.now());
     }
 
-    private static MirrorRecord again(QemuVolume side, MirrorRecord record, PrimaryVolume resource) {
-        MirrorRecord next = record.under(resource.claim());
+    private static MirrorRecord again(QemuVolume side, MirrorRecord record, Claim claim) {
+        MirrorRecord next = record.under(claim);
         if (!side.coreDaemon.running() && record.sync() != Sync.SOLO) {
             boolean synced = record.sync() != Sync.SYNCING;
             if (synced) {

@@ -60,7 +60,7 @@ final class SnapshotPrimary implements Adapter<PrimaryVolume> {
     public boolean holds(PrimaryVolume resource, Facts facts) {
         return facts.get("role").equals("primary")
                 && !facts.get("seen").equals("no")
-                && facts.get("claim").equals(Json.text(resource.claim()));
+                && Claims.continues(Json.read(facts.get("claim"), Claim.class), resource.claim());
     }
 
     @Override

@@ -31,4 +31,12 @@ public final class Claims {
                     seen.generation());
         }
     }
+
+    /**
+     * Whether a primary that was promoted under {@code claim} is still in place. The active appliance gets a higher claim
+     * without a restart after an abandoned failover or a resolved conflict, and its next link records that claim.
+     */
+    public static boolean continues(Claim seen, Claim claim) {
+        return seen.equals(claim) || (seen.outranks(claim) && seen.appliance().equals(claim.appliance()));
+    }
 }

@@ -52,6 +52,7 @@ import sfo.protocol.model.Volume.FileSystem;
 import sfo.protocol.model.Volume.LinkLoss;
 import sfo.protocol.model.Volume.Mode;
 import sfo.protocol.plan.Facts;
+import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Resource.MirroredVolume;
 import sfo.testing.HostTest;
 import sfo.testing.Invariants;
@@ -697,5 +698,22 @@ class MirrorLinkTest {
         } finally {
             Mounts.unmount(exec, mounted, call());
         }
+    }
+
+    @Test
+    void aPrimaryStaysInPlaceWhenItsNextLinkHasAHigherClaim() throws Exception {
+        volume = rig.a.volume(FileSystem.EXT4, Mode.SYNCHRONOUS, LinkLoss.SOLO);
+        rig.serving(volume, FIRST);
+        rig.b.cutPower(volume);
+        rig.a.await(volume, Sync.SOLO);
+        Claim returned = MirrorRig.claim(3, "a");
+        rig.mirror(rig.a, rig.b, volume, returned);
+
+        var planned = new Resource.PrimaryVolume(GROUP, volume, "a", FIRST);
+        var primary = rig.a.mirror.primary();
+        assertThat(primary.holds(planned, rig.a.in(() -> primary.inspect(planned, call()))))
+                .isTrue();
+        rig.a.promote(volume, FIRST); // A repair applies the stored plan again.
+        assertThat(rig.a.state(volume).claim()).isEqualTo(returned);
     }
 }

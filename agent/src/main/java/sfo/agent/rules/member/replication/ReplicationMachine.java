@@ -67,7 +67,8 @@ public final class ReplicationMachine {
             .on(MirrorMessage.Begins.class, (m, it) -> m.runUnder(it.claim(), new MirrorTask.Begin(it.volume(), it)))
             .on(
                     MirrorMessage.Synced.class,
-                    (m, it) -> m.runUnder(it.claim(), new MirrorTask.Confirm(it.volume(), it.claim(), it.link())))
+                    (m, it) ->
+                            m.runUnder(it.claim(), new MirrorTask.Confirm(it.volume(), m.claimOfLink(it), it.link())))
             .on(
                     MirrorMessage.WentSolo.class,
                     (m, it) -> m.runUnder(it.claim(), new MirrorTask.Close(it.volume(), it.link())))
@@ -225,6 +226,18 @@ public final class ReplicationMachine {
         if (isStandbyUnder(claim)) {
             run(task);
         }
+    }
+
+    /** The primary may have received a higher claim since the link was made, after an abandoned failover. */
+    private Claim claimOfLink(MirrorMessage.Synced synced) {
+        return mirrors().stream()
+                .filter(it -> it.volume().equals(synced.volume().name())
+                        && it.link().equals(synced.link())
+                        && it.sync() == Sync.INCONSISTENT)
+                .map(MirrorState::claim)
+                .filter(claim -> claim.appliance().equals(synced.claim().appliance()))
+                .findFirst()
+                .orElse(synced.claim());
     }
 
     private void onOpenTarget(MirrorMessage.OpenTarget request) {

@@ -187,4 +187,15 @@ class ReplicationMachineTest {
         assertThat(b.reads(Role.SECONDARY, Sync.LOST).effects(MirrorEffect.Read.class))
                 .isEmpty();
     }
+
+    @Test
+    void confirmsAResyncThatBeganUnderAnEarlierClaimOfThePrimary() {
+        Claim returned = Sample.claim(4, "a");
+        Agent b = new Agent("b", Role.SECONDARY, Sync.INCONSISTENT)
+                .on(new MirrorInput.Assigned(
+                        Optional.of(new Assignment(GROUP, returned, false, Set.of(), ReplicaRecord.NONE))));
+        assertThat(b.receives(new MirrorMessage.Synced("a", "files", TANK, returned, "link"))
+                        .tasks())
+                .containsExactly(new MirrorTask.Confirm(TANK, CLAIM, "link"));
+    }
 }
