@@ -23,6 +23,12 @@ public record Fault(
         DISK,
         /** The disk below a volume has failed, and its engine serves clients from the replica. */
         DETACHED,
+        /** The disk below a mirrored volume has failed some requests, and completes others. */
+        MEDIA,
+        /** The storage of any other volume reports errors, which a handover would not escape without loss. */
+        STORAGE,
+        /** Clients cannot create files on a volume whose storage works, as when it is full. */
+        UNWRITABLE,
         /** A daemon of a volume's mirror. */
         DAEMON,
         /** A volume takes no writes, and no cause was found below its file system. */
@@ -61,15 +67,22 @@ public record Fault(
         return kind.name().toLowerCase(Locale.ROOT) + ":" + name;
     }
 
-    /** Whether clients of this appliance are affected. */
+    /** Whether clients of this appliance cannot use the resource at all. */
     @JsonIgnore
     public boolean isOutage() {
-        return kind != Kind.ERRORS && kind != Kind.UNKNOWN && kind != Kind.DETACHED;
+        return switch (kind) {
+            case ERRORS, UNKNOWN, DETACHED, MEDIA, STORAGE, UNWRITABLE -> false;
+            default -> true;
+        };
     }
 
     /** Whether the volume's own storage on this appliance has failed. */
     @JsonIgnore
     public boolean isOfStorage() {
-        return kind == Kind.DISK || kind == Kind.DETACHED || kind == Kind.DAEMON || (kind == Kind.VOLUME && !hangs);
+        return kind == Kind.DISK
+                || kind == Kind.MEDIA
+                || kind == Kind.DETACHED
+                || kind == Kind.DAEMON
+                || (kind == Kind.VOLUME && !hangs);
     }
 }

@@ -181,6 +181,16 @@ public enum ReasonCode {
             "A disk of the active appliance has failed, and DRBD serves clients from the replica",
             "Move the group, or [replace the disk](drbd.md#a-failed-disk)",
             Weight.WARNS),
+    DISK_ERRORS(
+            Area.STORAGE,
+            "A disk of the active appliance has failed some reads or writes",
+            "Move the group, and [replace or test the disk](disk-errors.md)",
+            Weight.WARNS),
+    VOLUME_UNWRITABLE(
+            Area.STORAGE,
+            "Clients cannot create files on a volume or in a share",
+            "Remove the [cause](health.md#clients-cannot-create-files) that the finding names",
+            Weight.WARNS),
     GROWTH_UNFINISHED(
             Area.STORAGE,
             "A volume has a new size, but its file system has not grown yet",

@@ -24,11 +24,12 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
     private static final Duration CERTIFICATE_NOTICE = Duration.ofDays(30);
     private static final Predicate<Reason> NOT_SERVED =
             ReasonCode.anyOf(ReasonCode.NOT_SERVED, ReasonCode.RESOURCE_OFFLINE, ReasonCode.WRITES_HELD);
-    private static final Predicate<Reason> FAULTS = ReasonCode.anyOf(
-                    ReasonCode.NOT_SERVED,
-                    ReasonCode.FILE_SYSTEM_ERRORS,
-                    ReasonCode.DISK_DETACHED,
-                    ReasonCode.STANDBY_FAULT)
+    private static final Predicate<Reason> FAILS_CLIENTS =
+            ReasonCode.anyOf(ReasonCode.NOT_SERVED, ReasonCode.DISK_ERRORS, ReasonCode.VOLUME_UNWRITABLE);
+    private static final Predicate<Reason> OWNER_FAULTS =
+            FAILS_CLIENTS.or(ReasonCode.anyOf(ReasonCode.FILE_SYSTEM_ERRORS, ReasonCode.DISK_DETACHED));
+    private static final Predicate<Reason> FAULTS = OWNER_FAULTS
+            .or(ReasonCode.STANDBY_FAULT::isOf)
             .and(reason -> !reason.resource().isEmpty() && !reason.resource().startsWith("unit:"))
             .or(ReasonCode.DISK_UNWRITABLE::isOf);
 
@@ -97,16 +98,14 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
         List<Alert> alerts = new ArrayList<>();
         for (Reason reason : group.reasons()) {
             if (FAULTS.test(reason) && !reason.resource().startsWith("other:")) {
-                boolean ofOwner = ReasonCode.anyOf(
-                                ReasonCode.NOT_SERVED, ReasonCode.FILE_SYSTEM_ERRORS, ReasonCode.DISK_DETACHED)
-                        .test(reason);
+                boolean ofOwner = OWNER_FAULTS.test(reason);
                 alerts.add(new Alert(
                         Kind.RESOURCE_FAILED,
                         name + "/"
                                 + (reason.resource().isEmpty()
                                         ? "journal"
                                         : (ofOwner ? "" : "standby-") + reason.resource()),
-                        ReasonCode.NOT_SERVED.isOf(reason) ? Severity.CRITICAL : Severity.WARNING,
+                        FAILS_CLIENTS.test(reason) ? Severity.CRITICAL : Severity.WARNING,
                         "group " + name + ": " + reason.text(),
                         reason.mend(),
                         ofOwner ? remedy(seen, group) : "sfo status " + name));

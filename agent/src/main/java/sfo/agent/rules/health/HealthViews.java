@@ -26,14 +26,26 @@ public final class HealthViews {
                 : health.advice() + ", " + (here ? "" : "on " + owner + " ") + "run: " + health.command();
         return health.faults().stream()
                 .filter(fault -> !here || fault.kind() != Fault.Kind.OTHER)
-                .map(fault -> code(fault).warns(where + fault.text(), advice).about(fault.resource()))
+                .map(fault -> code(fault)
+                        .warns(where + fault.text(), advice(fault, advice))
+                        .about(fault.resource()))
                 .toList();
+    }
+
+    private static String advice(Fault fault, String ofGroup) {
+        return switch (fault.kind()) {
+            case UNWRITABLE -> "correct this on the active appliance; the finding then clears by itself";
+            case STORAGE -> "check the storage, and the kernel's log on the active appliance";
+            default -> ofGroup;
+        };
     }
 
     private static ReasonCode code(Fault fault) {
         return switch (fault.kind()) {
             case ERRORS -> ReasonCode.FILE_SYSTEM_ERRORS;
             case DETACHED -> ReasonCode.DISK_DETACHED;
+            case MEDIA, STORAGE -> ReasonCode.DISK_ERRORS;
+            case UNWRITABLE -> ReasonCode.VOLUME_UNWRITABLE;
             case UNKNOWN -> ReasonCode.CHECK_INCOMPLETE;
             default -> ReasonCode.NOT_SERVED;
         };
@@ -44,8 +56,20 @@ public final class HealthViews {
         return health.faults().stream()
                 .filter(fault -> fault.kind() != Fault.Kind.OTHER)
                 .map(fault -> ReasonCode.STANDBY_FAULT
-                        .warns("on " + standby + ", " + fault.text(), "repair this on " + standby)
+                        .warns(
+                                "on " + standby + ", " + fault.text(),
+                                fault.kind() == Fault.Kind.MEDIA
+                                        ? "replace that disk; the finding also clears once the disk is resynced and reads back"
+                                        : "repair this on " + standby)
                         .about(fault.resource()))
+                .toList();
+    }
+
+    /** Why an operator's resync must not start from the owner's disk. It would give up the better copy. */
+    public static List<Reason> againstResync(String volume, Health owner) {
+        return owner.faults().stream()
+                .filter(fault -> fault.name().equals(volume) && fault.isOfStorage() && Ladder.staysBehind(fault))
+                .map(fault -> ReasonCode.MIRROR_FAILED.blocks(fault.text(), "for what to do first, run: sfo status"))
                 .toList();
     }
 

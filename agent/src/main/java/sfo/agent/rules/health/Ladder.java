@@ -36,11 +36,11 @@ public final class Ladder {
      */
     public static Rung rung(Fault fault, Duration age, int repairs) {
         Rung rung = switch (fault.kind()) {
-            case DISK, DETACHED, LINK -> Rung.HAND_OVER;
+            case DISK, DETACHED, MEDIA, LINK -> Rung.HAND_OVER;
             case DAEMON, SERVER -> repairs < MOST_REPAIRS ? Rung.REPAIR : Rung.HAND_OVER;
             // A file system that hangs above working storage is frozen, and cannot be unmounted.
             case VOLUME -> fault.hangs() ? Rung.STOP : repairs < MOST_REPAIRS ? Rung.REPAIR : Rung.HAND_OVER;
-            case DAMAGE, ERRORS, UNKNOWN, OTHER -> Rung.STOP;
+            case DAMAGE, ERRORS, STORAGE, UNWRITABLE, UNKNOWN, OTHER -> Rung.STOP;
         };
         return rung != Rung.STOP && age.compareTo(grace(fault)) < 0 ? Rung.WAIT : rung;
     }
@@ -62,6 +62,7 @@ public final class Ladder {
                 Fault.Kind.SERVER,
                 Fault.Kind.LINK,
                 Fault.Kind.DETACHED,
+                Fault.Kind.MEDIA,
                 Fault.Kind.OTHER);
         return faults.stream()
                 .filter(fault -> order.contains(fault.kind()))
@@ -73,6 +74,15 @@ public final class Ladder {
      * never sends the group back to where it has just come from.
      */
     public static boolean staysBehind(Fault fault) {
-        return Set.of(Fault.Kind.DISK, Fault.Kind.DETACHED, Fault.Kind.LINK).contains(fault.kind());
+        return Set.of(Fault.Kind.DISK, Fault.Kind.DETACHED, Fault.Kind.MEDIA, Fault.Kind.LINK)
+                .contains(fault.kind());
+    }
+
+    /** Whether a fault of the standby makes it no better a place for the group than an owner with these faults. */
+    public static boolean barsHandover(Fault ofStandby, List<Fault> ofOwner) {
+        return switch (ofStandby.kind()) {
+            case MEDIA, STORAGE -> ofOwner.stream().noneMatch(Fault::isOutage);
+            default -> true;
+        };
     }
 }

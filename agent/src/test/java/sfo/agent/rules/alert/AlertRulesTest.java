@@ -207,4 +207,13 @@ class AlertRulesTest {
                 .as("a rollback that this agent has run")
                 .hasSize(1);
     }
+
+    @Test
+    void anUnwritableVolumeAndDiskErrorsAreCriticalAndSayWhy() {
+        for (String code : List.of("VOLUME-UNWRITABLE", "DISK-ERRORS")) {
+            reasons = List.of(reason(code, Reason.Weight.WARNS).get(0).about("part:tank"));
+            assertThat(only(Kind.RESOURCE_FAILED).severity()).isEqualTo(Alert.Severity.CRITICAL);
+            assertThat(only(Kind.RESOURCE_FAILED).summary()).contains("the cause");
+        }
+    }
 }

@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import sfo.agent.group.Failures;
 import sfo.agent.group.GroupMember;
 import sfo.agent.group.Groups;
@@ -24,6 +25,7 @@ import sfo.agent.operations.local.access.Discovery;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.agent.rules.group.GroupViews;
+import sfo.agent.rules.health.HealthViews;
 import sfo.agent.rules.member.core.Answers;
 import sfo.agent.rules.readiness.HostRules;
 import sfo.agent.rules.readiness.ReplicaRules;
@@ -327,7 +329,11 @@ public final class LocalVolumes implements VolumeOperations {
     private static List<Reason> unusable(Volume volume, GroupViews.Known known) {
         Map<String, List<MirrorState>> reported = new HashMap<>(known.replicas());
         reported.keySet().retainAll(known.state().definition().orElseThrow().replicaHolders());
-        return ReplicaRules.unusable(List.of(volume), reported);
+        Stream<Reason> source = Stream.ofNullable(
+                        known.health().get(known.state().claim().appliance()))
+                .flatMap(health -> HealthViews.againstResync(volume.name(), health).stream());
+        return Stream.concat(source, ReplicaRules.unusable(List.of(volume), reported).stream())
+                .toList();
     }
 
     /** It is mirrored in the end, whatever becomes of that. */

@@ -115,8 +115,7 @@ public final class Escalation {
                 Stream.concat(health.faults().stream(), otherOutages()).toList();
         boolean served = context.isActive()
                 && context.journal().openOperation().isEmpty()
-                && faults.stream()
-                        .allMatch(fault -> fault.kind() == Fault.Kind.ERRORS || fault.kind() == Fault.Kind.DETACHED);
+                && faults.stream().allMatch(fault -> !fault.isOutage() && fault.kind() != Fault.Kind.UNKNOWN);
         Advice advice = context.ownsClaim() && !faults.isEmpty() ? advice(faults) : new Advice("", "");
         return Optional.of(new Health(served, faults, advice.text, advice.command));
     }
@@ -175,7 +174,7 @@ public final class Escalation {
         if (to.isPresent()) {
             return new Advice("to serve the group from " + to.get(), "sfo move " + group + " --to " + to.get());
         }
-        if (fault.kind() == Fault.Kind.DETACHED) {
+        if (!fault.isOutage()) {
             return new Advice("no standby can take over now; repair or replace the disk", "");
         }
         return fault.kind() == Fault.Kind.LINK || !context.isActive()

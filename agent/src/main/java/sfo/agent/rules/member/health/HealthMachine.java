@@ -33,6 +33,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ReplicaRecord;
+import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage.Beat;
 
 /** Asks for the health probes, remembers their results, and tells the other machines whether a standby is healthier. */
@@ -215,13 +216,25 @@ public final class HealthMachine {
 
     /** The volumes that a handover must do without. */
     public Set<String> failedVolumes() {
-        return faults().stream().filter(Fault::isOfStorage).map(Fault::name).collect(Collectors.toSet());
+        return faults().stream()
+                .filter(fault -> fault.isOfStorage() && !mustDrain(fault))
+                .map(Fault::name)
+                .collect(Collectors.toSet());
+    }
+
+    /** Only an ordinary move delivers the last writes of an asynchronous mirror, and such a disk may still manage that. */
+    private boolean mustDrain(Fault fault) {
+        return fault.kind() == Fault.Kind.MEDIA
+                && context.definition()
+                        .volume(fault.name())
+                        .filter(Volume::mirrorsAsynchronously)
+                        .isPresent();
     }
 
     /** Whether a resume would fail, and make the only complete copy count as outdated on the way. */
     public boolean mustNotResume() {
         return faults().stream()
-                        .anyMatch(fault -> fault.kind() == Fault.Kind.DISK || fault.kind() == Fault.Kind.DETACHED)
+                        .anyMatch(fault -> fault.isOfStorage() && Ladder.staysBehind(fault) && !mustDrain(fault))
                 && healthier().isPresent();
     }
 
@@ -249,7 +262,7 @@ public final class HealthMachine {
     private boolean isSick(String member) {
         return liveness.heartbeat(member)
                 .flatMap(Beat::health)
-                .filter(health -> !health.faults().isEmpty())
+                .filter(health -> health.faults().stream().anyMatch(fault -> Ladder.barsHandover(fault, faults())))
                 .isPresent();
     }
 

@@ -221,4 +221,31 @@ class EscalationTest {
         find(a, SERVER);
         assertThat(a.orders()).extracting(MemberEffect.Saga::order).containsExactly(new SagaRequest.Repair(SERVER, 1));
     }
+
+    @Test
+    void badSectorsSendTheGroupOnlyToABetterDisk() {
+        Fault media = Kind.MEDIA.fails("tank", "bad sectors");
+        find(a, media);
+        assertThat(handsOver()).isTrue();
+        assertThat(HealthViews.againstResync("tank", health())).hasSize(1);
+
+        withAutomaticFailover();
+        find(b, media);
+        exchange();
+        find(a, media);
+        assertThat(handsOver()).isFalse();
+        assertThat(health().command()).isEmpty();
+        find(a, DISK);
+        assertThat(handsOver()).isTrue();
+    }
+
+    @Test
+    void anUnwritableVolumeIsReportedButNeitherRepairedNorHandedOver() {
+        find(a, Kind.UNWRITABLE.fails("tank", "no free inodes"));
+        assertThat(handsOver()).isFalse();
+        assertThat(a.orders()).isEmpty();
+        assertThat(HealthViews.ofOwner("a", health(), true))
+                .singleElement()
+                .matches(ReasonCode.VOLUME_UNWRITABLE::isOf);
+    }
 }
