@@ -20,6 +20,8 @@ import sfo.ops.volume.Growth;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.PointInTimeCopy;
 import sfo.ops.volume.VolumeHealth;
+import sfo.ops.volume.disk.DeviceHealth;
+import sfo.ops.volume.disk.ErrorCounters;
 import sfo.ops.volume.drbd.DrbdGrowth;
 import sfo.ops.volume.drbd.DrbdMirror;
 import sfo.ops.volume.fs.FileSystemGrowth;
@@ -144,11 +146,16 @@ public final class VolumeBackEnds implements Mirror {
         if (volume.kind() instanceof VolumeKind.BuiltIn) {
             return own.health(group, volume);
         }
-        if (volume.bySnapshots()) {
-            return VolumeHealth.NONE;
+        if (volume.kind() instanceof VolumeKind.Subvolume kind) {
+            return ErrorCounters.ofSubvolume(exec, volume.name(), Path.of(kind.path()));
         }
-        VolumeHealth device = VolumeHealth.ofDevice(exec, volume, disk(group, volume));
-        return volume.drbd().isPresent() ? drbd.health(group, volume, device) : device;
+        if (volume.kind() instanceof VolumeKind.Dataset kind) {
+            return ErrorCounters.ofDataset(exec, volume.name(), kind.name());
+        }
+        Path device = disk(group, volume);
+        return volume.drbd().isPresent()
+                ? drbd.health(group, volume, VolumeHealth.ofDevice(exec, volume, device))
+                : new DeviceHealth(exec, group, volume, device);
     }
 
     /** See {@link PointInTimeCopy.Factory}. */

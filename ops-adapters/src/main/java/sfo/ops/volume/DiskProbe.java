@@ -1,14 +1,17 @@
 package sfo.ops.volume;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Probe;
+import sfo.ops.exec.ProcFs;
 import sfo.protocol.model.Fault;
 import sfo.protocol.model.Volume;
 
@@ -46,14 +49,11 @@ public final class DiskProbe {
                 return Optional.of(fault(volume, "is missing", false));
             }
             Optional<Path> device = BlockStat.directory(path);
-            boolean file = Files.isRegularFile(path);
             if (!Files.isWritable(path)
                     || (device.isPresent() && number(device.get().resolve("ro")) != 0)) {
                 return Optional.of(fault(volume, "is read-only", false));
             }
-            long bytes = file
-                    ? Files.size(path)
-                    : device.isPresent() ? 512 * number(device.get().resolve("size")) : 0;
+            long bytes = bytes();
             return bytes < volume.bytes()
                     ? Optional.of(
                             fault(volume, "fails writes: it has " + bytes + " of " + volume.bytes() + " bytes", false))
@@ -63,8 +63,33 @@ public final class DiskProbe {
         }
     }
 
+    private long bytes() throws IOException {
+        if (Files.isRegularFile(path)) {
+            return Files.size(path);
+        }
+        Optional<Path> device = BlockStat.directory(path);
+        return device.isPresent() ? 512 * number(device.get().resolve("size")) : 0;
+    }
+
+    public boolean isShort(Volume volume) {
+        try {
+            return bytes() < volume.bytes();
+        } catch (IOException gone) {
+            return true;
+        }
+    }
+
+    public boolean isOpenIn(long pid) {
+        try (Stream<Path> descriptors = Files.list(Path.of("/proc/" + pid + "/fd"))) {
+            Path real = path.toRealPath();
+            return descriptors.map(ProcFs::target).anyMatch(real::equals);
+        } catch (IOException | UncheckedIOException gone) {
+            return false;
+        }
+    }
+
     public boolean isShortFile(Volume volume) {
-        return Files.isRegularFile(path) && path.toFile().length() < volume.bytes();
+        return Files.isRegularFile(path) && isShort(volume);
     }
 
     private static long number(Path file) throws IOException {

@@ -10,9 +10,6 @@ import sfo.protocol.model.Volume;
 
 /** What a back end can find out and do below the file system of one volume. No method waits long for a hung part. */
 public interface VolumeHealth {
-    /** For a volume with nothing below it that could be inspected. */
-    VolumeHealth NONE = (symptom, call) -> Optional.empty();
-
     /** What the write probe of a served volume has seen. */
     enum Symptom {
         /** There is no probe, so only what shows without I/O counts. */

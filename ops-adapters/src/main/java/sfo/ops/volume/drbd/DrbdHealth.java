@@ -1,5 +1,6 @@
 package sfo.ops.volume.drbd;
 
+import java.time.Duration;
 import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -8,15 +9,20 @@ import sfo.ops.volume.BlockStat;
 import sfo.ops.volume.DiskProbe;
 import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.VolumeHealth.Symptom;
+import sfo.ops.volume.disk.DiskErrors;
 import sfo.protocol.model.Fault;
 import sfo.protocol.model.Volume;
 
 /** Diagnoses a DRBD volume from the kernel's last report, without waiting for the monitor of its {@link DrbdVolume}. */
 final class DrbdHealth implements VolumeHealth {
+    /** A resource is also briefly without its disk while it starts or stops. */
+    private static final Duration DETACHED_FOR_GOOD = Duration.ofSeconds(10);
+
     private final DrbdVolume side;
     private final Volume volume;
     private final Optional<DiskProbe> backing;
     private final VolumeHealth device;
+    private volatile long attachedAt = System.nanoTime();
 
     /** @param device diagnoses DRBD's own device */
     DrbdHealth(Exec exec, DrbdVolume side, Volume volume, VolumeHealth device) {
@@ -29,7 +35,32 @@ final class DrbdHealth implements VolumeHealth {
     @Override
     public Optional<Fault> diagnose(Symptom symptom, Call call) throws HostException {
         Optional<DrbdStatus> now = side.reported;
+        Optional<Fault> earlier = now.flatMap(status -> earlierErrors(status, System.nanoTime()));
+        return current(now, symptom, call).or(() -> earlier);
+    }
+
+    /**
+     * DRBD detaches a disk at its first error, and a standby attaches it again. That says nothing about its bad sectors, so
+     * it stays at fault until it is resynced and has been read in full.
+     */
+    Optional<Fault> earlierErrors(DrbdStatus status, long now) {
+        if (!status.isDetached()) {
+            attachedAt = now;
+        }
+        return backing.map(DiskProbe::path).flatMap(disk -> {
+            if (now - attachedAt > DETACHED_FOR_GOOD.toNanos()) {
+                side.errors.record(disk, DiskErrors.Failure.READ, "DRBD has had to detach it");
+            } else if (status.isEqual()) {
+                side.errors.testReads(disk, volume, now);
+            }
+            // A primary's clients are served from the replica after another error.
+            return side.errors.fault(disk, volume).filter(fault -> !status.isPrimary());
+        });
+    }
+
+    private Optional<Fault> current(Optional<DrbdStatus> now, Symptom symptom, Call call) throws HostException {
         if (now.isEmpty()) {
+            attachedAt = System.nanoTime();
             return backing.flatMap(disk -> disk.inspect(volume));
         }
         DrbdStatus status = now.get();

@@ -279,6 +279,7 @@ final class DrbdProvisioning implements DrbdProvider {
         for (MarkerFile marker : List.of(side.detached, side.discardable, side.uninitialized)) {
             marker.clear();
         }
+        side.errors.forget();
         side.file.forget();
         side.keeping.clear();
         side.disk.forget();

@@ -15,6 +15,7 @@ import sfo.ops.exec.Suspension;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.DiskIdFile;
 import sfo.ops.volume.SplitBrainCopy;
+import sfo.ops.volume.disk.DiskErrors;
 import sfo.ops.volume.state.MarkerFile;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
@@ -42,6 +43,7 @@ final class DrbdVolume {
     final DrbdHold hold = new DrbdHold(this);
     final DrbdLink link = new DrbdLink(this);
     final MarkerFile detached;
+    final DiskErrors errors;
     final MarkerFile discardable;
     final MarkerFile keeping;
     final MarkerFile uninitialized;
@@ -74,6 +76,7 @@ final class DrbdVolume {
         this.exec = exec;
         this.file = file;
         this.disk = new DrbdDisk(exec, identity, file.group, this::backing);
+        errors = new DiskErrors(exec, file.sibling("disk-errors"));
         detached = new MarkerFile(file.sibling("detached"), "The replica has writes that this disk lacks.");
         discardable =
                 new MarkerFile(file.sibling("discardable"), "No client knows of the writes that only this disk has.");
@@ -277,6 +280,7 @@ final class DrbdVolume {
         hold.onDown();
         publish(volume);
         admin(volume, call, "create-md", "--force");
+        errors.forget();
         detached.clear();
         discardable.clear();
         if (consistent) {

@@ -15,6 +15,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.qemu.daemon.DaemonKeys;
+import sfo.ops.volume.qemu.daemon.FailedRequests;
 import sfo.ops.volume.qemu.daemon.Qmp;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.protocol.json.Json;
@@ -37,6 +38,10 @@ final class CoreDaemon {
     static final String BACKING = "backing";
     /** The node, and its bitmap, from which one round of a resync copies. */
     static final String ROUND = "round";
+
+    private static final String REFUSAL = "refusal";
+    /** The FUSE daemon reconnects and repeats a request within this time. */
+    private static final Duration RETRY = Duration.ofMillis(100);
 
     private static final String IMAGE = "image";
     private static final String FILTER = "copy-before-write";
@@ -94,7 +99,13 @@ final class CoreDaemon {
         file.put("detect-zeroes", reserved ? "on" : "unmap");
         file.put("cache", Map.of("direct", direct));
         file.put("aio", direct ? "native" : "threads");
-        return List.of("--blockdev", Json.text(file), "--blockdev", Json.text(volume(BACKING, bytes)));
+        return List.of(
+                "--trace",
+                FailedRequests.TRACE,
+                "--blockdev",
+                Json.text(file),
+                "--blockdev",
+                Json.text(volume(BACKING, bytes)));
     }
 
     private static Map<String, Object> volume(String over, long bytes) {
@@ -457,6 +468,31 @@ final class CoreDaemon {
                     && node.path("file").asText().contains(FILTER);
         }
         return exists && used;
+    }
+
+    /**
+     * Answers the next read, if it comes at once, with an error. QEMU's NBD server drops the connection when a read fails,
+     * but sends a proper error when the preceding check for holes does. Does nothing while a snapshot image is taken.
+     */
+    synchronized void failNextRead(Call call) throws HostException {
+        if (isOver(FILTER, call)) {
+            return;
+        }
+        try {
+            drop(REFUSAL, call); // An attempt that timed out may have left the node.
+        } catch (Qmp.Refused inUse) {
+            layOver(BACKING, call);
+            drop(REFUSAL, call);
+        }
+        Map<String, Object> rule = Map.of("event", "none", "iotype", "block-status", "once", true);
+        daemon.execute(
+                call,
+                "blockdev-add",
+                Map.of("driver", "blkdebug", "node-name", REFUSAL, "image", BACKING, "inject-error", List.of(rule)));
+        layOver(REFUSAL, call);
+        LockSupport.parkNanos(RETRY.toNanos());
+        layOver(BACKING, call);
+        drop(REFUSAL, call);
     }
 
     void layOver(String node, Call call) throws HostException {

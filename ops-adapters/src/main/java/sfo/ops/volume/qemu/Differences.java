@@ -1,5 +1,6 @@
 package sfo.ops.volume.qemu;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
@@ -11,13 +12,14 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.Mirror;
+import sfo.ops.volume.disk.DiskErrors;
 
 /**
  * Finds the ranges in which a partly filled replica differs when no record of them exists, such as after a failed
  * primary or an interrupted copy. Each appliance reads its own disk, and only checksums are sent. A bitmap tracks the
  * writes made in the meantime.
  */
-record Differences(Backing here, Mirror.OtherSide there) {
+record Differences(Backing here, DiskErrors errors, Mirror.OtherSide there) {
     /** Pieces at once: who is told to stop waits for no more. */
     private static final int AT_ONCE = 128;
     /** What cannot be read somewhere is copied; after so many in a row there is nobody who could tell. */
@@ -44,7 +46,7 @@ record Differences(Backing here, Mirror.OtherSide there) {
                 refusals = 0;
             } catch (HostException e) {
                 refusals++;
-                if (stopped.getAsBoolean() || refusals == REFUSALS) {
+                if (stopped.getAsBoolean() || refusals == REFUSALS || isSourceUnreadable()) {
                     throw e;
                 }
                 differ = List.of(new Range(at, Math.min(step, all - at)));
@@ -53,12 +55,29 @@ record Differences(Backing here, Mirror.OtherSide there) {
         }
     }
 
+    boolean isSourceUnreadable() {
+        return errors.has(here.path(), DiskErrors.Failure.READ);
+    }
+
+    /** As {@link Backing#sums}, and records a read that the disk fails. */
+    static List<Long> sums(Backing backing, DiskErrors errors, long first, int count, Call call) throws HostException {
+        try {
+            return backing.sums(first, count, call);
+        } catch (HostException e) {
+            // Subclasses stand for a failed open or an interrupt.
+            if (e.getCause() instanceof IOException cause && cause.getClass() == IOException.class) {
+                errors.record(backing.path(), DiskErrors.Failure.READ, cause.getMessage() + " on a read");
+            }
+            throw e;
+        }
+    }
+
     private List<Range> differ(long first, BooleanSupplier stopped, Call call) throws HostException {
         FutureTask<List<Long>> asked = new FutureTask<>(() -> there.sums(first, AT_ONCE));
         Thread both = new Thread(asked, "sums of " + here.volume().name());
         both.setDaemon(true);
         both.start(); // the disks of both read at the same time
-        List<Long> mine = here.sums(first, AT_ONCE, call);
+        List<Long> mine = sums(here, errors, first, AT_ONCE, call);
         List<Long> theirs = answer(asked, stopped);
         if (mine.size() != theirs.size()) {
             throw new HostException("the primary and the replica differ in size");

@@ -57,6 +57,12 @@ final class Primary {
                             + target.host() + " still offers the previous export; close that target, then reopen it");
         }
         if (!equal) {
+            Map<String, Long> bitmaps = side.core.bitmaps(call);
+            boolean whole = Secondary.base(target)
+                    .map(QemuVolume::bitmap)
+                    .filter(bitmaps::containsKey)
+                    .isEmpty();
+            new QemuHealth(mirror, side, volume).needReadable(whole, call);
             refuseAnotherStall(mirror, side, target, call);
         }
         if (!equal && record.sync() == Sync.REPLICATING) {
@@ -143,7 +149,7 @@ final class Primary {
         }
         if (since.isPresent()) {
             Optional<Differences> differences = compares
-                    ? Optional.of(new Differences(mirror.backing(side.group, volume), other))
+                    ? Optional.of(new Differences(mirror.backing(side.group, volume), side.errors, other))
                     : Optional.empty();
             Resync resync = new Resync(mirror.exec(), side, next, differences);
             side.resync(resync);

@@ -2,6 +2,7 @@ package sfo.ops.volume.qemu;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -11,6 +12,8 @@ import sfo.ops.api.HostException;
 import sfo.ops.volume.DiskProbe;
 import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.VolumeHealth.Symptom;
+import sfo.ops.volume.disk.DiskErrors.Failure;
+import sfo.ops.volume.qemu.daemon.FailedRequests;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.Fault;
@@ -23,6 +26,7 @@ import sfo.protocol.model.Volume;
 final class QemuHealth implements VolumeHealth {
     private static final Logger LOG = LoggerFactory.getLogger(QemuHealth.class);
     private static final Duration ANSWER = Duration.ofSeconds(2);
+    private static final Duration BUSY = Duration.ofMillis(200);
     private static final Duration SLOW_FLUSH = Duration.ofSeconds(6);
 
     private final QemuMirror mirror;
@@ -47,6 +51,93 @@ final class QemuHealth implements VolumeHealth {
 
     @Override
     public Optional<Fault> diagnose(Symptom symptom, Call call) throws HostException {
+        Optional<Fault> fault = probe(symptom, call);
+        Optional<MirrorRecord> record = side.record();
+        if (record.isEmpty() || symptom == Symptom.STUCK) {
+            return fault;
+        }
+        collectErrors(call);
+        if (fault.filter(found -> found.kind() == Fault.Kind.DISK).isPresent()) {
+            return fault;
+        }
+        side.errors.testReads(disk.path(), volume, System.nanoTime());
+        Optional<Fault> media = side.errors.fault(disk.path(), volume);
+        // A repair in place would give up the good copy, or send it what a checker makes of the bad one.
+        boolean needsRepair = fault.isPresent() || symptom == Symptom.FAILS;
+        if (media.isPresent()
+                && needsRepair
+                && record.get().sync() == Sync.REPLICATING
+                && !volume.mirrorsAsynchronously()) {
+            return Optional.of(Fault.Kind.DISK.fails(volume.name(), media.get().text()));
+        }
+        return fault.or(() -> media);
+    }
+
+    /** Records the failed requests, except those with a visible cause, whose own fault ends with that cause. */
+    private void collectErrors(Call call) throws HostException {
+        MirrorRecord record = side.needRecord();
+        boolean byKernel = record.role() == Role.PRIMARY && !side.front.daemon.running() && side.front.running();
+        List<FailedRequests.Request> failed = side.failedRequests.take(
+                disk.path(),
+                volume.bytes(),
+                side.coreDaemon.pid(),
+                byKernel ? Optional.of(side.front.disk()) : Optional.empty());
+        if (failed.isEmpty()
+                || inspectOpenDisk().isPresent()
+                || mirror.reservation(side, record.volume()).isExhausted(call)) {
+            return;
+        }
+        Failure write = record.role() == Role.SECONDARY ? Failure.REPLICA_WRITE : Failure.WRITE;
+        failed.forEach(
+                request -> side.errors.record(disk.path(), request.write() ? write : Failure.READ, request.cause()));
+    }
+
+    /**
+     * The FUSE daemon repeats the read of a bad sector for ever, and serves nothing else meanwhile. This gives its caller the
+     * error. Call with the volume locked.
+     */
+    static void endRepeatedRead(QemuVolume side) throws HostException {
+        // Rearranging the nodes would wait for held writes.
+        if (side.failedRequests.takeDroppedRead()
+                && !side.waitsForReplica()
+                && side.front.daemon.running()
+                && !side.front.daemon.answers(Call.within(BUSY))) {
+            side.core.failNextRead(Call.within(ANSWER));
+        }
+    }
+
+    /** The path may no longer lead to the disk that is in use. */
+    private Optional<Fault> inspectOpenDisk() throws HostException {
+        Volume sized = side.needRecord().volume();
+        return disk.inspect(sized)
+                .filter(any -> disk.isShortFile(sized)
+                        || side.coreDaemon.pid().stream().allMatch(disk::isOpenIn));
+    }
+
+    /** Whether the disk has failed such a request, and has not been proved to work since. */
+    boolean hasFailed(Failure failure, Call call) throws HostException {
+        collectErrors(call);
+        return side.errors.has(disk.path(), failure);
+    }
+
+    /**
+     * Refuses a resync that would leave the replica inconsistent, or fill it with the zeros that QEMU reads beyond the end
+     * of a disk.
+     *
+     * @param whole whether the resync reads the whole disk, and not only recent writes
+     */
+    void needReadable(boolean whole, Call call) throws HostException {
+        Optional<Fault> fault = inspectOpenDisk().filter(any -> disk.isShort(volume));
+        if (fault.isEmpty() && whole && hasFailed(Failure.READ, call)) {
+            fault = side.errors.fault(disk.path(), volume);
+        }
+        if (fault.isPresent()) {
+            throw new HostException(
+                    "a resync would damage the replica, because " + fault.get().text());
+        }
+    }
+
+    private Optional<Fault> probe(Symptom symptom, Call call) throws HostException {
         Optional<MirrorRecord> record = side.record();
         if (symptom == Symptom.NONE || !side.coreDaemon.running()) {
             suspect = Optional.empty();
@@ -62,9 +153,8 @@ final class QemuHealth implements VolumeHealth {
         boolean down = symptom != Symptom.UNUSED
                 && !(side.coreDaemon.running() && side.front.running())
                 && !side.lock.isLocked();
-        // The path may no longer lead to the disk that is in use. A file that was cut short still takes writes.
         boolean works = symptom == Symptom.NONE && !down;
-        Optional<Fault> fault = disk.inspect(sized).filter(any -> !works || disk.isShortFile(sized));
+        Optional<Fault> fault = works ? inspectOpenDisk() : disk.inspect(sized);
         if (fault.isEmpty() && mirror.reservation(side, sized).isExhausted(call)) {
             fault = Optional.of(disk.fault(volume, "fails writes: its file system is full", false));
         }

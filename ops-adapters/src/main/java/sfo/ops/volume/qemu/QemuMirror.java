@@ -24,6 +24,7 @@ import sfo.ops.volume.SnapshotImages;
 import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.StorageNetwork;
 import sfo.ops.volume.VolumeHealth;
+import sfo.ops.volume.disk.DiskErrors;
 import sfo.ops.volume.fs.FileSystems;
 import sfo.ops.volume.fs.Zfs;
 import sfo.ops.volume.guard.BackingFindings;
@@ -83,6 +84,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         this.fuse = new FuseExport(exec);
         this.sides = new QemuVolumes(exec, data, run, network, tick);
         this.renewal = new KeyRenewal(this);
+        sides.afterProbe(QemuHealth::endRepeatedRead);
         sides.afterProbe(renewal::apply);
         sides.afterProbe(this::watchOlderCopy);
         sides.afterProbe(this::protectBacking);
@@ -429,6 +431,10 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         with(group, volume.name(), side -> {
             Sync before = side.needRecord().sync();
             Secondary.begins(side, claim, target, call);
+            if (side.errors.has(backing(group, volume).path(), DiskErrors.Failure.READ)) {
+                older(side, volume).drop(call); // Saving an unreadable block would fail the write that repairs it.
+                return;
+            }
             // Diverged writes are already in a split-brain copy.
             older(side, volume)
                     .begin(!List.of(Sync.NEW, Sync.INCONSISTENT, Sync.SOLO).contains(before), call);
@@ -438,7 +444,11 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     @Override
     public void targetSynced(String group, Volume volume, Claim claim, String link, Call call) throws HostException {
         with(group, volume.name(), side -> {
+            boolean resyncing = side.needRecord().sync() == Sync.INCONSISTENT;
             Secondary.synced(side, claim, link, call);
+            if (resyncing) {
+                side.errors.onResynced(backing(group, volume).path());
+            }
             older(side, volume).drop(call);
             guard(side, volume).record(call);
         });
@@ -513,7 +523,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
 
     @Override
     public List<Long> sums(String group, Volume volume, long first, int count, Call call) throws HostException {
-        return backing(group, volume).sums(first, count, call);
+        return Differences.sums(backing(group, volume), side(group, volume.name()).errors, first, count, call);
     }
 
     @Override

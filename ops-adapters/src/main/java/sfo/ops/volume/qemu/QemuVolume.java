@@ -23,9 +23,11 @@ import sfo.ops.exec.Suspension;
 import sfo.ops.volume.DiskProbe;
 import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.StorageNetwork;
+import sfo.ops.volume.disk.DiskErrors;
 import sfo.ops.volume.fs.FileSystemFreeze;
 import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.qemu.daemon.DaemonKeys;
+import sfo.ops.volume.qemu.daemon.FailedRequests;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.ops.volume.qemu.link.LinkEvidence;
 import sfo.ops.volume.qemu.link.RetryPause;
@@ -62,6 +64,8 @@ final class QemuVolume {
     final WriteHold hold;
     final VoteHold vote;
     final MirrorJobs jobs;
+    final FailedRequests failedRequests;
+    final DiskErrors errors;
     final CleanShutdown cleanShutdown;
     final BackingProtection protection;
     final StallWatch stalls = new StallWatch();
@@ -104,7 +108,10 @@ final class QemuVolume {
         this.folder = folder;
         this.sides = sides;
         this.file = new RecordFile(group, name, records);
+        this.errors = new DiskErrors(exec, file.sibling("disk-errors"));
+        this.failedRequests = new FailedRequests(folder.resolve("core.log"));
         this.coreDaemon = new StorageDaemon(exec, folder, "core", e -> {
+            failedRequests.onEvent(e);
             if (isNews(e)) {
                 told = true;
                 sides.look(this);
@@ -173,6 +180,7 @@ final class QemuVolume {
     }
 
     void forget() throws HostException {
+        errors.forget();
         file.forget();
     }
 

@@ -165,7 +165,7 @@ final class Resync {
     }
 
     /** @return false if they cannot be compared */
-    private boolean compare(Differences differences, Call call) {
+    private boolean compare(Differences differences, Call call) throws HostException {
         long all = begun.volume().bytes();
         long[] found = {0};
         try {
@@ -184,6 +184,9 @@ final class Resync {
             LOG.info("{}/{}: {} of {} MiB differ", side.group, side.name, found[0] >> 20, all >> 20);
             return true;
         } catch (HostException e) {
+            if (differences.isSourceUnreadable()) {
+                throw e; // A copy would fail too, after it had overwritten part of the replica.
+            }
             if (!stopped) {
                 LOG.warn("Falling back to a full resync of {}/{}: {}", side.group, side.name, e.getMessage());
             }

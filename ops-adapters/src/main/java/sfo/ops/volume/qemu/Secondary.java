@@ -12,6 +12,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Native;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.SplitBrainCopy;
+import sfo.ops.volume.disk.DiskErrors;
 import sfo.ops.volume.qemu.daemon.DaemonKeys;
 import sfo.ops.volume.state.Claims;
 import sfo.ops.volume.state.MirrorRecord;
@@ -70,7 +71,8 @@ final class Secondary {
         }
         boolean waits = !equal && mayWait(before, volume, claim);
         String session = waits ? before.session() : RecordStamps.newSession();
-        String base = waits ? before.base() : base(side, before);
+        boolean rewrite = !equal && new QemuHealth(mirror, side, volume).hasFailed(DiskErrors.Failure.WRITE, call);
+        String base = waits ? before.base() : rewrite ? "" : base(side, before);
         Target target = new Target(volume.name(), mirror.address(), volume.port(), export(side, claim, session, base));
         MirrorRecord next = before.of(volume).under(claim).after(Optional.empty());
         if (equal) {

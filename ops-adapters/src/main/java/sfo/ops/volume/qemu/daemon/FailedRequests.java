@@ -1,0 +1,129 @@
+package sfo.ops.volume.qemu.daemon;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import sfo.ops.api.HostException;
+import sfo.ops.volume.disk.BlockErrorLog;
+
+/**
+ * Collects the requests that a core daemon's disk has failed. QEMU counts no errors for an NBD export, but logs or traces
+ * those of a client that is another QEMU. The kernel logs those of its own NBD client, and of most disks.
+ */
+public final class FailedRequests {
+    /** The name of the event differs between versions of QEMU. */
+    public static final String TRACE = "nbd_co_send_*_error";
+
+    private static final Pattern WRITE =
+            Pattern.compile("nbd_co_send_\\w+_error .*error = (\\d+) .*'(?:writing to file|flush) failed'");
+    /** A snapshot that was given up denies reads, whatever the state of the disk. */
+    private static final Pattern READ = Pattern.compile("reading from file failed: (?!Permission denied)(.+)\n");
+    /** NBD sends EINVAL for any error that it has no number for, such as a medium error. */
+    private static final Map<String, String> CAUSES =
+            Map.of("1", "not permitted", "5", "I/O error", "22", "device error", "28", "no space left");
+
+    private static final int MOST_BYTES = 1 << 20;
+
+    public record Request(boolean write, String cause) {}
+
+    private final Path log;
+    private final BlockErrorLog kernel = new BlockErrorLog();
+    private final Set<Request> reported = ConcurrentHashMap.newKeySet();
+    private Optional<Path> lastClient = Optional.empty();
+    private long position;
+    private boolean droppedRead;
+    private OptionalLong connectedTo = OptionalLong.empty();
+
+    /** @param log the daemon's output */
+    public FailedRequests(Path log) {
+        this.log = log;
+    }
+
+    /** Every job reads the local disk and writes to the replica. */
+    public void onEvent(JsonNode event) {
+        if (event.path("event").asText().equals("BLOCK_JOB_ERROR")
+                && event.at("/data/operation").asText().equals("read")) {
+            reported.add(new Request(false, "a resync could not read it"));
+        }
+    }
+
+    /**
+     * Returns the failures since the last call.
+     *
+     * @param client the kernel's NBD device, while it is connected to the daemon
+     */
+    public synchronized List<Request> take(Path disk, long bytes, OptionalLong daemon, Optional<Path> client)
+            throws HostException {
+        if (!daemon.equals(connectedTo)) {
+            position = 0;
+        }
+        parse(readOutput());
+        List<BlockErrorLog.Entry> logged = kernel.read();
+        // A device also fails requests while it is connected or disconnected.
+        Optional<Path> steady = client.filter(device -> daemon.equals(connectedTo) && client.equals(lastClient));
+        lastClient = client;
+        connectedTo = daemon;
+        Set<Request> found = new LinkedHashSet<>();
+        logged.stream()
+                .filter(entry -> entry.isOn(disk, bytes)
+                        || steady.filter(device -> entry.isOn(device, bytes)).isPresent())
+                .forEach(entry -> found.add(new Request(entry.write(), entry.text())));
+        found.addAll(reported);
+        reported.removeAll(found);
+        return List.copyOf(found);
+    }
+
+    /** Whether the daemon has dropped a client because of a failed read since the last call. */
+    public synchronized boolean takeDroppedRead() throws HostException {
+        parse(readOutput());
+        boolean dropped = droppedRead;
+        droppedRead = false;
+        return dropped;
+    }
+
+    private void parse(String output) {
+        WRITE.matcher(output)
+                .results()
+                .flatMap(line -> Stream.ofNullable(CAUSES.get(line.group(1))))
+                .forEach(cause -> reported.add(new Request(true, cause + " on a write")));
+        READ.matcher(output).results().forEach(line -> {
+            reported.add(new Request(false, line.group(1) + " on a read"));
+            droppedRead = true;
+        });
+    }
+
+    /** Empties a log that has errors, so that they neither fill the run directory nor count again for the next agent. */
+    private String readOutput() throws HostException {
+        try (FileChannel file = FileChannel.open(log, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+            position = file.size() < position ? 0 : position;
+            ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(MOST_BYTES, file.size() - position));
+            file.read(bytes, position);
+            String text = StandardCharsets.ISO_8859_1.decode(bytes.flip()).toString();
+            position += text.lastIndexOf('\n') + 1;
+            if ((text.contains("nbd_co_send_") || READ.matcher(text).find())
+                    && (text.endsWith("\n") || text.length() == MOST_BYTES)) {
+                file.truncate(0);
+                position = 0;
+            }
+            return text;
+        } catch (NoSuchFileException neverStarted) {
+            return "";
+        } catch (IOException e) {
+            throw new HostException("cannot read " + log + ": " + e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,55 @@
+package sfo.ops.volume.drbd;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.DiskIdFile;
+import sfo.ops.volume.state.RecordFile;
+import sfo.protocol.model.Fault;
+import sfo.protocol.model.ManagedDrbd;
+import sfo.protocol.model.Volume;
+
+class DrbdHealthTest {
+    private static DrbdStatus standby(String disk) {
+        return new DrbdStatus(
+                "Secondary", "Connected", "Primary", disk, "UpToDate", "Established", 0, 0, true, false, "");
+    }
+
+    @Test
+    void aReattachedDiskStaysAtFaultUntilItIsResyncedAndReadsBack(@TempDir Path root) throws Exception {
+        Volume volume = new Volume(
+                "tank",
+                64 << 20,
+                Volume.FileSystem.EXT4,
+                Volume.Mode.SYNCHRONOUS,
+                Volume.LinkLoss.SOLO,
+                10809,
+                Map.of("a", "drbd:sfo-g1.tank", "b", "drbd:sfo-g1.tank"),
+                Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/zero", "b", "/dev/sdc"))));
+        Exec exec = new Exec();
+        DrbdVolume side = new DrbdVolume(
+                exec,
+                new RecordFile("g1", "tank", root),
+                DiskIdFile.of(root, "g1", "tank"),
+                Optional.of(new DrbdFiles("a", Map::of, 0, root, root, root)));
+        DrbdHealth health = new DrbdHealth(exec, side, volume, (symptom, call) -> Optional.empty());
+        long now = System.nanoTime();
+        long later = now + Duration.ofHours(1).toNanos();
+
+        assertThat(health.earlierErrors(standby("Diskless"), now))
+                .as("while it starts")
+                .isEmpty();
+        assertThat(health.earlierErrors(standby("Diskless"), later)).isPresent();
+        assertThat(health.earlierErrors(standby("Inconsistent"), later).map(Fault::kind))
+                .contains(Fault.Kind.MEDIA);
+        assertThat(health.earlierErrors(standby("UpToDate"), now)).isPresent();
+        await().until(() -> health.earlierErrors(standby("UpToDate"), later).isEmpty());
+    }
+}
