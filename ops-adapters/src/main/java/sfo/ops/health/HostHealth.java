@@ -80,6 +80,7 @@ public final class HostHealth implements HealthProbes {
                             parts.exec,
                             volume,
                             parts.mountPoints.apply(group.name(), volume.name()),
+                            group.shares(),
                             parts.backEnds.apply(group.name(), volume)));
         }
         return new Watched(group, term, volumes, new ServerProbes(group));
@@ -108,7 +109,7 @@ public final class HostHealth implements HealthProbes {
         for (VolumeWatch volume : watched.volumes.values()) {
             volume.probe().hangs(); // Samples the progress before the wait.
             volume.probe().await(now ? WriteProbe.HANG.plus(PROMPT) : PROMPT);
-            volume.fault(call).ifPresent(found::add);
+            found.addAll(volume.faults(call));
             slow |= volume.probe().isSlow();
             held |= volume.below.waitsForReplica();
         }

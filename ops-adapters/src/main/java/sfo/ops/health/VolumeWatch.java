@@ -5,8 +5,10 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
@@ -20,6 +22,7 @@ import sfo.ops.volume.fs.BusyMounts;
 import sfo.ops.volume.fs.FileSystemCheck;
 import sfo.ops.volume.fs.Mounts;
 import sfo.protocol.model.Fault;
+import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 
 /** Finds the fault of one served volume, from its write probe and from what lies below it. */
@@ -32,18 +35,24 @@ final class VolumeWatch {
     private final Exec exec;
     private final Volume volume;
     private final Path point;
+    private final List<Path> shares;
     private volatile WriteProbe probe;
     /** The result of the last check of the unmounted volume, if that failed. */
     private volatile Optional<Fault> checked = Optional.empty();
 
     private boolean cutOff;
 
-    VolumeWatch(Exec exec, Volume volume, Path point, VolumeHealth below) {
+    VolumeWatch(Exec exec, Volume volume, Path point, List<Share> shares, VolumeHealth below) {
         this.exec = exec;
         this.volume = volume;
         this.point = point;
         this.below = below;
-        this.probe = new WriteProbe(exec, point);
+        this.shares = shares.stream()
+                .filter(share -> share.volume().equals(volume.name()) && share.takesWrites())
+                .map(share -> point.resolve(share.directory()))
+                .distinct()
+                .toList();
+        this.probe = new WriteProbe(exec, point, this.shares);
     }
 
     WriteProbe probe() {
@@ -51,10 +60,25 @@ final class VolumeWatch {
     }
 
     void onRepaired() {
-        probe = new WriteProbe(exec, point);
+        probe = new WriteProbe(exec, point, shares);
     }
 
-    Optional<Fault> fault(Call call) throws HostException {
+    /** A volume that works in part may have several faults. */
+    List<Fault> faults(Call call) throws HostException {
+        Optional<Fault> fault = fault(call);
+        if (fault.filter(Fault::isOutage).isPresent()) {
+            return List.of(fault.get());
+        }
+        String name = volume.name();
+        Optional<Fault> unwritable = probe.obstacle()
+                .map(why -> Fault.Kind.UNWRITABLE.fails(
+                        name, "clients cannot create files on volume " + name + ": " + why));
+        Optional<Fault> unprobed = probe.unusableFile()
+                .map(why -> Fault.Kind.UNKNOWN.fails(name, "volume " + name + " cannot be probed: " + why));
+        return Stream.of(fault, unwritable, unprobed).flatMap(Optional::stream).toList();
+    }
+
+    private Optional<Fault> fault(Call call) throws HostException {
         WriteProbe write = probe;
         String error = write.error();
         boolean hangs = write.hangs();
@@ -72,7 +96,10 @@ final class VolumeWatch {
         }
         // A back end that knows its disk has just found that to be slow, not hung.
         if (hangs && !below.waitsForReplica() && !(hangsBelow && below.disk().isPresent())) {
-            return Optional.of(Fault.Kind.VOLUME.hangs(name, "writes to volume " + name + " hang"));
+            return Optional.of(Fault.Kind.VOLUME.hangs(
+                    name,
+                    "writes to volume " + name + " hang"
+                            + (hangsBelow ? "" : " before they reach its disk, as on a frozen file system")));
         }
         return recordedErrors(write);
     }

@@ -2,6 +2,7 @@ package sfo.ops.health;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -9,7 +10,6 @@ import sfo.ops.exec.Exec;
 import sfo.ops.exec.Probe;
 import sfo.ops.exec.ProcFs;
 import sfo.ops.volume.BlockStat;
-import sfo.ops.volume.DiskProbe;
 import sfo.ops.volume.fs.Mounts;
 
 /**
@@ -25,23 +25,32 @@ final class WriteProbe {
     /** A held write may wait for any length of time. */
     private static final Duration LIMIT = Duration.ofDays(365);
 
-    private final Exec exec;
+    /** Creating a file takes several processes, so only one run in this many does it. */
+    private static final int CREATE_EVERY = 3;
+
+    private final ProbeFile file;
+    private final FileCreation creation;
     private final Path point;
     private final Probe<String> probe = new Probe<>("");
     private final IdleDisk idle = new IdleDisk(System.nanoTime());
     private volatile Optional<Path> device = Optional.empty();
+    private volatile Optional<String> obstacle = Optional.empty();
+    private Optional<Mounts.Mount> first = Optional.empty();
+    private long runs;
     private long completed;
     private long progressAt = System.nanoTime();
 
-    WriteProbe(Exec exec, Path point) {
-        this.exec = exec;
+    /** @param shares the directories in which clients may create files */
+    WriteProbe(Exec exec, Path point, List<Path> shares) {
+        this.file = new ProbeFile(exec, point);
+        this.creation = new FileCreation(exec, point, shares);
         this.point = point;
     }
 
     /** @param now whether to write at once, even to an idle volume */
     void start(Duration interval, boolean now) {
-        boolean urgent = now || !error().isEmpty();
-        probe.start(urgent ? Duration.ZERO : interval, () -> write(urgent));
+        boolean urgent = now || !probe.result().isEmpty();
+        probe.start(urgent ? Duration.ZERO : interval, () -> run(urgent));
     }
 
     void await(Duration age) throws HostException {
@@ -50,7 +59,18 @@ final class WriteProbe {
 
     /** Why the last write failed; empty if it did not. */
     String error() {
-        return probe.result();
+        String cause = probe.result();
+        return ProbeFile.isAboutPath(cause) ? "" : cause;
+    }
+
+    /** Why the probe's own file cannot be used. */
+    Optional<String> unusableFile() {
+        return Optional.of(probe.result()).filter(ProbeFile::isAboutPath).map(cause -> file.path() + ": " + cause);
+    }
+
+    /** Why clients cannot create a file, although the storage works. */
+    Optional<String> obstacle() {
+        return obstacle;
     }
 
     /** Whether a write has been waiting for longer than a probe of a server may take. */
@@ -86,39 +106,60 @@ final class WriteProbe {
         return device.flatMap(BlockStat::read);
     }
 
-    private String write(boolean urgent) {
+    private String run(boolean urgent) {
         try {
-            Optional<Mounts.Mount> mount = Mounts.at(point);
+            Optional<Path> real = Mounts.at(point).map(Mounts.Mount::point);
+            List<Mounts.Mount> all = Mounts.all();
+            Optional<Mounts.Mount> mount = all.stream()
+                    .filter(each -> real.equals(Optional.of(each.point())))
+                    .findFirst();
             if (mount.isEmpty()) {
                 return "it is not mounted";
+            }
+            Optional<Mounts.Mount> cover = isOwn(mount.get()) ? creation.cover(mount.get(), all) : mount;
+            if (cover.isPresent()) {
+                Path hidden = cover.get().point();
+                obstacle = Optional.of(cover.get().source() + " is mounted over " + hidden
+                        + ", and is not replicated; save what was written there, then run: umount " + hidden);
+                if (hidden.equals(mount.get().point())) {
+                    return "";
+                }
             }
             device = Optional.of(mount.get().source())
                     .filter(source -> source.startsWith("/dev/"))
                     .map(Path::of)
                     .flatMap(BlockStat::directory);
             if (mount.get().readOnly()) {
-                return "its file system has stopped after an error";
+                return "its file system is read-only, after an error or a remount";
             }
-            if (!idle.isInUse(counter(), System.nanoTime()) && !urgent) {
-                return "";
-            }
-            Exec.Output output = exec.run(
-                    Call.within(LIMIT),
-                    "dd",
-                    "if=/dev/zero",
-                    "of=" + point.resolve(".sfo/health"),
-                    "bs=4096",
-                    "count=1",
-                    "conv=notrunc,fsync",
-                    "oflag=nofollow",
-                    "status=none");
-            idle.onProbed(counter(), System.nanoTime());
-            String cause = output.ok() ? "" : DiskProbe.cause(output);
-            // A full volume has its own alert, and is as full on the standby.
-            return cause.startsWith("No space left") || cause.contains("quota exceeded") ? "" : cause;
+            boolean thorough = urgent || obstacle.isPresent() || runs++ % CREATE_EVERY == 0;
+            return write(idle.isInUse(counter(), System.nanoTime()) || urgent, thorough && cover.isEmpty());
         } catch (HostException e) {
             throw new IllegalStateException(e.getMessage(), e); // Says nothing about the volume.
         }
+    }
+
+    /** The first probe follows the agent's own mount. A volume's file may come back under another loop device. */
+    private boolean isOwn(Mounts.Mount lowest) {
+        Mounts.Mount own = first.orElse(lowest);
+        first = Optional.of(own);
+        return own.source().equals(lowest.source())
+                || (own.file().isPresent() && own.file().equals(lowest.file()));
+    }
+
+    private String write(boolean awake, boolean thorough) throws HostException {
+        Call call = Call.within(LIMIT);
+        String cause = awake ? file.write(call) : thorough ? file.open(call) : "";
+        // A full volume needs no repair, and is as full on the standby.
+        boolean works = cause.isEmpty() || cause.startsWith("No space left") || cause.contains("quota exceeded");
+        if (thorough && (works || ProbeFile.isAboutPath(cause))) {
+            Optional<String> visible = creation.inspect(call);
+            obstacle = visible.isEmpty() && (awake || obstacle.isPresent()) ? creation.attempt(call) : visible;
+        }
+        if (awake) {
+            idle.onProbed(counter(), System.nanoTime());
+        }
+        return works ? "" : cause;
     }
 
     private long counter() {
