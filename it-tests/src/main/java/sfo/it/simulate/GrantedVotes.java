@@ -1,6 +1,8 @@
 package sfo.it.simulate;
 
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -12,6 +14,7 @@ import sfo.protocol.peer.GroupMessage;
 /** Counts the votes as the voters send them, independently of the candidate's own count. */
 final class GrantedVotes {
     private final Map<Claim, Set<String>> granted = new HashMap<>();
+    private final List<String> invalid = new ArrayList<>();
 
     void onSent(GroupMessage message) {
         if (message instanceof GroupMessage.Acknowledge answer
@@ -21,9 +24,16 @@ final class GrantedVotes {
     }
 
     /** Called when a failover without an override starts. */
-    void check(GroupDefinition group, Claim claim) {
+    void onElected(GroupDefinition group, Claim claim) {
         if (!GroupRules.suffice(group, voters(claim))) {
-            throw new World.Violation("majority", claim.tag() + " was granted only by " + voters(claim));
+            invalid.add(claim.tag() + " was granted only by " + voters(claim));
+        }
+    }
+
+    /** Called at the end of a schedule, so that the harm which an invalid claim does is reported first. */
+    void check() {
+        if (!invalid.isEmpty()) {
+            throw new World.Violation("majority", String.join("; ", invalid));
         }
     }
 

@@ -817,7 +817,7 @@ final class Part {
             if (takesOver
                     && memory.operation().orElseThrow().request() instanceof OperatorRequest.Failover failover
                     && failover.request().override().isEmpty()) {
-                group.votes.check(state.definition().orElseThrow(), o.claim());
+                group.votes.onElected(state.definition().orElseThrow(), o.claim());
             }
             if (takesOver && o.by().user().equals(AutomaticFailover.OPERATOR)) {
                 checkAutomatic(o);

@@ -183,6 +183,7 @@ final class Simulation {
                 Liveness.check(world, seed);
                 settle(world, 0);
             }
+            world.groups.forEach(group -> group.votes.check());
         } catch (World.Violation v) {
             world.tell("!! " + v.getMessage());
             violation = Optional.of(v);
