@@ -282,7 +282,9 @@ class ServicesTest {
         assertThat(volume.did).as("the next one begins here").hasSize(2).contains(volume.sent.get(1));
 
         volume.did.clear();
-        assertThat(run(b, "offsite").join().text()).contains("in common with the volume", "zfs destroy -r");
+        assertThat(run(b, "offsite").join().text())
+                .contains("in common with the volume")
+                .doesNotContain("zfs destroy");
     }
 
     private static List<Reason> wrong(ActorRef<Services.Command> agent) {

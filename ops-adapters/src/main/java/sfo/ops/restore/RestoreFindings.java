@@ -15,7 +15,10 @@ final class RestoreFindings {
 
     static Optional<Reason> ofLun(String group, IscsiTarget target, Lun lun, LunFile file, LunLinks.State state) {
         String name = ResourceNames.of(target, lun);
-        String resolve = "sfo target resolve " + group + " " + target.name() + " --lun " + lun.number() + " --use ";
+        String restore =
+                "sfo target resolve " + group + " " + target.name() + " --lun " + lun.number() + " --use restored";
+        String keep =
+                "sfo target resolve " + group + " " + target.name() + " --lun " + lun.number() + " --use original";
         String subject = "The file of " + name + ", " + file.path() + ", was ";
         Optional<Reason> reason = switch (state) {
             case INTACT -> Optional.empty();
@@ -23,20 +26,20 @@ final class RestoreFindings {
                 Optional.of(ReasonCode.LUN_REPLACED.warns(
                         subject
                                 + "replaced while it was served. Initiators still use the original. Both versions are kept.",
-                        "to serve the new file, unmount the LUN on its initiators and run: " + resolve + "restored"
-                                + "; otherwise, run: " + resolve + "original"));
+                        "to serve the new file, unmount the LUN on its initiators and run: " + restore
+                                + "; otherwise, run: " + keep));
             case REMOVED ->
                 Optional.of(ReasonCode.LUN_REPLACED.warns(
                         subject
                                 + "renamed or deleted while it was served. Initiators still use it, and its data is kept.",
-                        "to put it back, run: " + resolve + "original"));
+                        "to put it back, run: " + keep));
             case UNSAVED ->
                 Optional.of(ReasonCode.LUN_REPLACED.blocks(
                         subject + "deleted along with its link in .sfo. Initiators still use it. Until the agent has"
                                 + " copied it, its data is lost if the iSCSI server stops.",
                         "make sure that volume " + lun.volume() + " has " + (lun.bytes() >> 20)
                                 + " MiB free and wait, or copy the data on an initiator; to discard it for a restored file, run: "
-                                + resolve + "restored --accept-loss"));
+                                + restore + " --accept-loss"));
         };
         return reason.map(found -> found.about(name));
     }
