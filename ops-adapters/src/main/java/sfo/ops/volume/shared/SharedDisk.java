@@ -178,6 +178,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
             if (isPrimary(record)) {
                 take(device, key(next), List.of(key(next), key(record)), false, call);
             } else {
+                new StandbyLock(exec, file).release(call);
                 new Backing(device, resource.volume()).needFree();
                 take(device, key(next), List.of(), resource.guarded(), call);
                 next = next.linked(RecordStamps.newSession(), "", Optional.empty())
@@ -365,6 +366,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
             Path device = device(volume);
             // there is a session to a target while somebody needs it
             if (!Files.exists(device) && (isPrimary(record) || !volume.isLun())) {
+                new StandbyLock(exec, file).release(call);
                 return record.state(
                         record.role(),
                         Sync.FAILED,
@@ -386,9 +388,15 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
             } catch (HostException e) {
                 taken = Optional.of(String.valueOf(e.getMessage()));
             }
-            return taken.isPresent()
+            MirrorState state = taken.isPresent()
                     ? record.state(record.role(), Sync.FAILED, 0, taken.get())
                     : record.state(record.role(), record.sync(), 0, "not mirrored: one disk shared by all members");
+            return record.role() == Role.PRIMARY || record.sync() == Sync.NEW
+                    ? state
+                    : new StandbyLock(exec, file)
+                            .acquire(volume, call)
+                            .map(state::explainedToo)
+                            .orElse(state);
         }
     }
 
@@ -440,6 +448,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
                     throw new HostException(device + " does not exist; expected the disk of volume " + volume.name()
                             + "at this path on every member; see: lsblk");
                 }
+                new StandbyLock(exec, file).release(call);
                 new Backing(device, volume).needFree();
                 identity(group, volume).requireUsable(call);
                 return device;
@@ -480,6 +489,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
             if (record.isPresent()) {
                 leave(file, record.get(), call);
             }
+            new StandbyLock(exec, file).release(call);
             file.forget(); // the disk is not ours to empty
             identity(group, volume).forget();
         }

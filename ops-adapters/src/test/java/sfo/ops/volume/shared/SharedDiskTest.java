@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.CommandsContract;
+import sfo.ops.exec.Native;
 import sfo.ops.volume.fs.FileSystemMount;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
@@ -92,6 +93,31 @@ class SharedDiskTest extends CommandsContract<PrimaryVolume> {
         MirrorRecord last = file.need();
         file.save(last.was(last.role(), last.sync(), last.since(), "an earlier boot"));
         b = new SharedDisk(folder.resolve("b"), "10.0.0.2", exec);
+    }
+
+    /** The partition stands for a real disk, because a loop device itself is not locked. */
+    @Test
+    void diskIsBusyOnAStandbyUntilItIsPromoted() throws Exception {
+        String loop = exec.need(
+                        call(), "sh", "-ec", "truncate -s 40M $0; losetup --find --show --partscan $0", folder + "/lun")
+                .strip();
+        Path disk = Path.of(loop + "p1");
+        SharedDisk standby = new SharedDisk(folder.resolve("standby"), "10.0.0.2", exec);
+        Volume shared = on(disk);
+        try {
+            exec.need(call(), "addpart", loop, "1", "2048", "65536");
+            exec.need(call(), "mkfs.ext4", "-q", disk.toString());
+            standby.create(GROUP, shared, call());
+            standby.openTarget(GROUP, shared, claim(1, "a"), false, call());
+            standby.state(GROUP, shared, call());
+            assertThat(Native.isUsed(disk)).isTrue();
+
+            standby.apply(new PrimaryVolume(GROUP, shared, "b", claim(2, "b")), call());
+            standby.state(GROUP, shared, call());
+            assertThat(Native.isUsed(disk)).isFalse();
+        } finally {
+            exec.need(call(), "losetup", "--detach", loop);
+        }
     }
 
     private MirrorState state(SharedDisk of) throws Exception {
