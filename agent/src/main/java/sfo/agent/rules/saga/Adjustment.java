@@ -46,7 +46,10 @@ public record Adjustment(List<Step> apply, List<Step> revert) {
         return apply.isEmpty() && revert.isEmpty();
     }
 
-    /** Those who are connected now were not when it opened, and stay connected. */
+    /**
+     * Ignores differences that need no new apply. For example, a new list of connections must not reset current
+     * clients.
+     */
     private static boolean isSame(Resource old, Resource now) {
         if (old instanceof OpenInterface was && now instanceof OpenInterface is) {
             return isSameOn(is.appliance(), was.definition(), is.definition())
@@ -63,7 +66,7 @@ public record Adjustment(List<Step> apply, List<Step> revert) {
         }
         if (old instanceof PrimaryVolume was && now instanceof PrimaryVolume is) {
             return was.equals(is.withGuard(was.guarded())
-                    .withLossAccepted(was.lossAccepted())); // that mattered when it was taken
+                    .withLossAccepted(was.lossAccepted())); // These flags matter only during the promotion.
         }
         return old.equals(now);
     }

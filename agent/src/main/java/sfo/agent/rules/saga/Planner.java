@@ -36,12 +36,12 @@ public final class Planner {
     private Planner() {}
 
     /**
-     * What a plan is made of.
+     * The inputs of a plan.
      *
-     * @param mountPoints by volume name, where it is mounted on this host
-     * @param targets where the mirrors go in a hand-over; empty otherwise
-     * @param connections clients' TCP connections to reset at open
-     * @param mac another MAC of the first interface for this failover, if the operator gave one
+     * @param mountPoints the local mount points, by volume name
+     * @param targets the mirrors' targets in a handover; otherwise empty
+     * @param connections clients' TCP connections to reset when the interface opens
+     * @param mac the operator's MAC address for the first interface, for this failover only
      */
     public record Input(
             GroupDefinition group,
@@ -117,7 +117,8 @@ public final class Planner {
             add(steps, "open." + slot.slot(), Phase.OPEN, open, raised, 10_000);
         }
         if (!in.group().services().isEmpty()) {
-            // they hold on to the mounts alone: no interface waits for them, neither to open nor to be taken away
+            // Auto-services depend only on the mounts, so they delay neither the opening nor the closing of an
+            // interface.
             Resource services = new Resource.AutoServices(group, in.group().services());
             steps.add(new Step("services.auto", Phase.SERVICES, services, mounted, 10_000, false));
         }
@@ -136,7 +137,9 @@ public final class Planner {
                                 .isPresent());
     }
 
-    /** The same, where nothing but the disks that all reach keeps the former holder from writing there. */
+    /**
+     * The plan for a former owner that may still be running. Each shared disk must then block that appliance's writes.
+     */
     public static Plan guarded(Plan plan) {
         List<Step> steps = plan.steps().stream()
                 .map(step -> step.resource() instanceof Resource.PrimaryVolume primary
@@ -153,7 +156,7 @@ public final class Planner {
         return new Plan(plan.group(), plan.appliance(), plan.from(), steps);
     }
 
-    /** Adds a volume's steps; the id of the last. */
+    /** Adds a volume's steps, and returns the id of the last. */
     private static String storage(Input in, Volume volume, List<String> skipped, List<Step> steps) {
         String group = in.group().name();
         String last = add(
@@ -189,7 +192,7 @@ public final class Planner {
                 Phase.STORAGE,
                 fileSystem(group, volume, mountPoint(in, volume.name()), in.claim()),
                 List.of(last),
-                // with multihost ZFS first listens for the other host: about a minute in all, by its defaults
+                // With multihost, ZFS first checks for another host's activity, which takes about a minute by default.
                 volume.hasPool() ? 180_000 : 60_000);
     }
 
@@ -211,7 +214,7 @@ public final class Planner {
                 : new Resource.MountedVolume(group, volume, mountPoint, claim);
     }
 
-    /** Adds the servers and what proves them; the ids that an open has to wait for. */
+    /** Adds the servers and their verification. Returns the ids of the steps that must precede the opening. */
     private static List<String> servers(Input in, List<String> base, List<String> units, List<Step> steps) {
         if (in.group().volumes().isEmpty()) {
             return List.of();
@@ -224,7 +227,7 @@ public final class Planner {
         List<Share> nfs = of(in, Share.Protocol.NFS);
         String address = in.group().interfaces().get(0).addresses().get(0).host();
         Optional<ServerSettings> settings = Optional.of(in.group().serverSettings());
-        // each is asked as soon as it runs: the client that asks takes as long as the other server to start
+        // Verify each server as soon as it runs, because that takes as long as starting another server.
         if (!smb.isEmpty()) {
             Resource server = new Resource.SmbServer(
                     group, smb, mounts, state, in.group().domain(), settings, MixedShares.among(smb, nfs));
@@ -256,7 +259,7 @@ public final class Planner {
         return answering;
     }
 
-    /** Adds the user's units, each after the one before; the id of the last. */
+    /** Adds the user's units in sequence, and returns the id of the last. */
     private static List<String> units(Input in, List<String> base, List<Step> steps) {
         List<String> last = List.of();
         for (String unit : in.group().units()) {
@@ -272,12 +275,15 @@ public final class Planner {
         return last;
     }
 
-    /** The folder where the servers of a group that has volumes keep what has to travel. */
+    /** The directory for the servers' state, on the group's first volume. */
     public static String state(GroupDefinition group, UnaryOperator<String> mountPoints) {
         return mountPoints.apply(group.volumes().get(0).name()) + "/.sfo";
     }
 
-    /** Of the kernel's server, if that is wanted. An IPv6 address can't be listened at while its interface is down. */
+    /**
+     * LIO's portals; empty for tgt. IPv6 addresses are omitted, because they cannot be bound while the interface is
+     * down.
+     */
     private static List<String> portals(GroupDefinition group) {
         return group.byKernel().contains(KernelServer.ISCSI)
                 ? group.interfaces().stream()
@@ -298,7 +304,7 @@ public final class Planner {
         return Objects.requireNonNull(in.mountPoints().get(volume), () -> "no mount point for volume " + volume);
     }
 
-    /** A MAC that is given for a failover is the first interface's: two with one MAC would be no two. */
+    /** Applies the operator's MAC address to the first interface only, because two interfaces cannot share one. */
     private static FailoverInterface made(Input in, FailoverInterface slot) {
         boolean first = slot.slot().equals(in.group().interfaces().get(0).slot());
         return first ? in.mac().map(mac -> given(slot, mac)).orElse(slot) : slot;

@@ -23,8 +23,8 @@ public final class RepairRules {
     private RepairRules() {}
 
     /**
-     * Whether a step leaves something that has to stay as it is. A mirror's link comes and goes with its peer, and is told
-     * apart; whether an interface is up its opening tells too.
+     * Whether to probe a step's resource. A mirror's link depends on the peer and is monitored separately. A raised
+     * interface is covered by the probe of the open interface.
      */
     public static boolean isLookedAt(Step step) {
         return !step.resource().isProof()
@@ -33,11 +33,11 @@ public final class RepairRules {
     }
 
     /**
-     * The steps to apply again. One look proves little on a machine that does much else, and a server can't run on a volume
-     * that is gone.
+     * The steps to apply again. A step must fail two probes in a row, because one can be wrong on a busy host. Nothing
+     * is repaired if an underlying resource, such as a volume, is missing.
      *
-     * @param missing what does not hold
-     * @param before what did not hold at the look before
+     * @param missing the steps that failed this probe
+     * @param before the steps that failed the previous probe
      */
     public static List<Step> toMend(List<Step> missing, List<Step> before) {
         boolean repairable = missing.stream()

@@ -24,7 +24,7 @@ final class SagaContext {
         this.now = now;
     }
 
-    /** With the events of this turn. */
+    /** The state after this decision's events so far. */
     SagaState state() {
         return state;
     }
@@ -33,7 +33,7 @@ final class SagaContext {
         return now;
     }
 
-    /** @param event from its ordinal */
+    /** @param event creates the event from its ordinal */
     void store(LongFunction<SagaEvent> event) {
         SagaEvent next = event.apply(state.ordinal() + 1);
         events.add(next);
@@ -48,7 +48,7 @@ final class SagaContext {
         store(n -> new SagaEvent.TurnedBack(n, why, now));
     }
 
-    /** Stores every decision that follows from the state at once. */
+    /** Applies the rules repeatedly until they produce no further event. */
     void advance() {
         boolean more = true;
         while (more) {

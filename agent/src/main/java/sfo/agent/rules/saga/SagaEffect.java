@@ -12,13 +12,16 @@ public sealed interface SagaEffect {
     /** {@link SagaInput.Applied} answers. */
     record Apply(Step step) implements SagaEffect {}
 
-    /** After a restart: end what is left of its commands, ask the host, apply if it does not hold; the same answers. */
+    /**
+     * Recover an interrupted step: end its leftover processes and apply it if necessary; {@link SagaInput.Applied}
+     * answers.
+     */
     record Settle(Step step) implements SagaEffect {}
 
     /**
      * {@link SagaInput.Reverted} answers.
      *
-     * @param failures how often that failed before: to be waited for
+     * @param failures the number of failed attempts, which determines the delay
      */
     record Revert(Step step, int failures) implements SagaEffect {}
 
@@ -28,10 +31,10 @@ public sealed interface SagaEffect {
     /** Change what is served to the plan whose intent is stored; {@link SagaInput.AdjustOver} answers. */
     record Adjust() implements SagaEffect {}
 
-    /** Make the plan from before hold again; {@link SagaInput.AdjustOver} answers with {@code why}. */
+    /** Restore the previous plan; {@link SagaInput.AdjustOver} answers with {@code why}. */
     record AdjustBack(String why) implements SagaEffect {}
 
-    // --- what its group's member is told
+    // --- Notifications to the group's member
 
     record TellMoved() implements SagaEffect {}
 

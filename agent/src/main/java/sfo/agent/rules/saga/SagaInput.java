@@ -16,11 +16,11 @@ public sealed interface SagaInput extends SagaRequest {
     record Open(SagaEvent.Opened event) implements SagaInput {}
 
     /**
-     * The journal was read: after a start, or {@code again} because it failed.
+     * Recovery has completed, after a start or, if {@code again}, after a journal failure.
      *
-     * @param sameBoot the host forgot nothing
-     * @param repaired when the journal was repaired, if it may lack events since
-     * @param asked what somebody waits for to be served: the journal may have it though it said that it failed
+     * @param sameBoot whether the host has not rebooted since the saga began
+     * @param repaired the time of a journal repair that may have lost events
+     * @param asked the plan of a pending change, which may have been stored although the journal reported a failure
      */
     record JournalRead(boolean again, boolean sameBoot, Optional<Instant> repaired, Optional<Plan> asked)
             implements SagaInput {}
@@ -35,7 +35,9 @@ public sealed interface SagaInput extends SagaRequest {
         }
     }
 
-    /** After a restart: all that was done is still there, but for {@code missing}, if that is not empty. */
+    /**
+     * The result of inspecting the completed steps after a restart. {@code missing} names a lost resource, or is empty.
+     */
     record Checked(String missing) implements SagaInput {}
 
     /** Replay the inverses, then hand over. */
@@ -52,11 +54,11 @@ public sealed interface SagaInput extends SagaRequest {
 
     record HandedOver(boolean opened, String why) implements SagaInput {}
 
-    /** What is served is to change to {@code plan}; {@code before} of the steps that it adds. */
+    /** Changes the served resources to {@code plan}. {@code before} is the prior state of those that it adds. */
     record AdjustPrepared(Plan plan, Map<String, Facts> before, String error) implements SagaInput {}
 
     record AdjustOver(AdjustResult result) implements SagaInput {}
 
-    /** Say again how it ended, that it never began, or that everything is released. */
+    /** Repeats the last notification: ended, never opened, or released. */
     record Report() implements SagaInput {}
 }

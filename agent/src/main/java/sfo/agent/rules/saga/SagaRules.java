@@ -16,7 +16,7 @@ public final class SagaRules {
 
     private SagaRules() {}
 
-    /** What follows next from a state alone. */
+    /** The next action, as derived from the state alone. */
     sealed interface Act {
         /** Inspect every step's resource, then store the checkpoint. */
         record Checkpoint() implements Act {}
@@ -24,7 +24,7 @@ public final class SagaRules {
         /** Store the intent, then apply. */
         record Do(Step step) implements Act {}
 
-        /** Store that it failed without acting. */
+        /** Record the step as failed without running it. */
         record Fail(Step step, String why) implements Act {}
 
         /** Store the intent of the inverse, then revert. */
@@ -32,20 +32,20 @@ public final class SagaRules {
 
         record TurnBack(String why) implements Act {}
 
-        /** Everything is released: offer the group to the appliance that it goes back to. */
+        /** All resources are stopped: offer the group to the destination. */
         record HandOver() implements Act {}
 
-        /** Not everything can be released: what was taken down for an undo is made again. */
+        /** A resource cannot be stopped: abandon the undo and apply the plan again. */
         record GiveUpUndo(String why) implements Act {}
 
         record End(Outcome outcome, List<String> openItems) implements Act {}
     }
 
     /**
-     * Decides.
+     * Handles one input.
      *
      * @param mayOpen whether a permit, if this saga needs one, is still valid
-     * @param released whether another appliance holds the group, or may: this one booted since the saga began
+     * @param released whether another appliance owns the group, or may own it because this one has rebooted
      */
     public static SagaDecision on(SagaState state, SagaInput input, boolean mayOpen, boolean released, Instant now) {
         SagaContext t = new SagaContext(state, mayOpen, released, now);
@@ -129,14 +129,14 @@ public final class SagaRules {
         } else if (t.state().ended().isPresent()) {
             t.act(new SagaEffect.TellEnded());
         } else if (next(t.state(), true, false).contains(new Act.HandOver())) {
-            t.act(new SagaEffect.TellReleased()); // whoever was to offer it has forgotten that
+            t.act(new SagaEffect.TellReleased()); // The member may have lost the first notification.
         }
     }
 
     private static void release(SagaContext t, String why) {
         SagaState state = t.state();
         if (state.adjusting().isPresent()) {
-            return; // once that is over: its steps and the inverses would run into one another
+            return; // Wait for the change to end, because its steps would conflict with the reverts.
         }
         if (state.opened().isEmpty() || (state.back() && state.ended().isPresent())) {
             report(t);
@@ -151,7 +151,7 @@ public final class SagaRules {
     private static void journalRead(SagaContext t, SagaInput.JournalRead in) {
         SagaState state = t.state();
         if (in.again()) {
-            // whoever waits for what the journal did not take waits no longer
+            // Answer any request whose events the journal failed to store.
             report(t);
             if (state.ended().isPresent() && state.adjusting().isEmpty()) {
                 boolean stored = in.asked()
@@ -167,7 +167,7 @@ public final class SagaRules {
             if (in.sameBoot()) {
                 t.act(new SagaEffect.AdjustBack("the agent was restarted"));
             } else {
-                // the host forgot all of it; to make the former plan hold would be to serve without being confirmed
+                // The reboot removed all resources. Restoring the previous plan would serve without a confirmed claim.
                 t.store(n -> new SagaEvent.AdjustEnded(n, false, "this appliance rebooted", t.now()));
             }
         }
@@ -177,21 +177,21 @@ public final class SagaRules {
         }
         Instant begun = state.opened().orElseThrow().at();
         if (in.repaired().filter(begun::isBefore).isPresent()) {
-            // what was done since may be missing, and with it what another appliance was promised: nobody guesses
+            // Events may be missing, including a permit for another appliance, so an operator must decide.
             t.store(n -> new SagaEvent.Ended(n, Outcome.NEEDS_ATTENTION, notKnown(state), t.now()));
             t.act(new SagaEffect.TellEnded());
             return;
         }
         if (state.back() || !in.sameBoot()) {
             state.marked(Mark.UNDOING).forEach(step -> t.act(new SagaEffect.Revert(step, 0)));
-            // first, so that it shows what was under way then
+            // Turn back before failing the interrupted steps, so that the state records whether one was opening.
             if (!state.back()) {
                 t.turnBack("this appliance rebooted during the operation");
             }
             cutOff(t);
             t.advance();
         } else {
-            // nothing goes forward before it is known that everything that was done still holds
+            // Verify the completed steps before running further ones.
             t.act(new SagaEffect.Check(state.marked(Mark.DONE).stream()
                     .filter(step -> !step.resource().isProof())
                     .toList()));
@@ -221,13 +221,16 @@ public final class SagaRules {
             }
             cutOff(t);
         } else {
-            // what was under way when the agent ended: the host tells
+            // Inspect the host for the outcome of the interrupted steps.
             state.marked(Mark.INTENDED).forEach(step -> t.act(new SagaEffect.Settle(step)));
         }
         t.advance();
     }
 
-    /** What an agent that is gone was doing: on the way back nobody waits for it, the inverse ends what is left of it. */
+    /**
+     * Fails the steps that a restart interrupted, so that a rollback does not wait for them. Reverting them ends their
+     * processes.
+     */
     private static void cutOff(SagaContext t) {
         for (Step step : t.state().marked(Mark.INTENDED)) {
             t.store(n -> new SagaEvent.StepFailed(n, step.id(), "interrupted by an agent restart", 0, t.now()));
@@ -235,10 +238,10 @@ public final class SagaRules {
     }
 
     /**
-     * What to begin now. Steps whose intent is stored are under way, and are not named again.
+     * The actions to start now. A step whose intent is stored is already running, and is not returned again.
      *
      * @param mayOpen whether a permit, if this saga needs one, is still valid
-     * @param released whether another appliance may hold the group
+     * @param released whether another appliance may own the group
      */
     static List<Act> next(SagaState state, boolean mayOpen, boolean released) {
         if (state.opened().isEmpty() || state.ended().isPresent()) {
@@ -292,7 +295,7 @@ public final class SagaRules {
         List<Act> acts = new ArrayList<>();
         List<String> stuck = new ArrayList<>();
         List<String> kept = new ArrayList<>();
-        // what still acts is undone once it is over: its act must not come after its inverse
+        // A running step must end before it is reverted, or it could take effect after its revert.
         boolean underWay = !state.marked(Mark.UNDOING).isEmpty()
                 || !state.marked(Mark.INTENDED).isEmpty();
         for (Step step : state.plan().steps()) {
@@ -321,7 +324,7 @@ public final class SagaRules {
         return List.of(handsOver ? new Act.HandOver() : new Act.End(Outcome.UNDONE, List.of()));
     }
 
-    /** Whether something of the step may be on the host. */
+    /** Whether the step may have changed the host. */
     private static boolean touched(SagaState state, Step step) {
         Mark mark = state.mark(step);
         return mark != Mark.WAITING && mark != Mark.UNDONE;

@@ -44,15 +44,15 @@ public record SagaState(
         List<String> evicted) {
     public enum Mark {
         WAITING,
-        /** its intent is stored: it acts, or its agent died while it did */
+        /** The intent is stored. The step is running, or was when the agent died. */
         INTENDED,
         DONE,
         FAILED,
-        /** its inverse acts */
+        /** The step is being reverted. */
         UNDOING,
         UNDONE;
 
-        /** For people. */
+        /** The name shown to operators. */
         public String word() {
             return switch (this) {
                 case WAITING -> "waiting";
@@ -96,8 +96,9 @@ public record SagaState(
     }
 
     /**
-     * What the inverse of a step goes back to. Once clients may have been served, a volume does not count as what it was, and
-     * what was there of the group alone before, left by a former operation or found by an agent that lost its journal, goes too.
+     * The state to which a step reverts; normally the checkpoint. Once clients may have been served, volumes are marked
+     * as served, and the group's own resources are removed even if they predate the checkpoint. An earlier operation or
+     * a lost journal can leave such resources behind.
      */
     public Facts goesBackTo(Step step) {
         // Only a planned handover can be given up if a volume is busy. Any other release must complete.
@@ -121,21 +122,20 @@ public record SagaState(
     }
 
     /**
-     * Whether clients may have written here already when it was turned back by a boot, or by whatever a failover met after
-     * an interface was open: what is left of it is taken away, and its appliance is the holder all the same, whose writes
-     * nobody else has.
+     * Whether a reboot or a failed failover turned the saga back after clients may have written. The resources are
+     * stopped, but this appliance must keep its claim, because no other has those writes.
      */
     public boolean lostWhileOpen(String boot) {
         SagaEvent.Opened o = opened.orElseThrow();
         return wasOpen && (!isOf(boot) || (o.kind() == SagaEvent.Kind.FAILOVER && undo.isEmpty()));
     }
 
-    /** Whether it was begun since the appliance booted; what one from before that made is gone. */
+    /** Whether the saga began in this boot. The resources of an earlier boot no longer exist. */
     public boolean isOf(String boot) {
         return opened.filter(o -> o.boot().equals(boot)).isPresent();
     }
 
-    /** Whether it may open only under a permit; that which it had open already it opens again without one. */
+    /** Whether opening requires a valid permit. A saga that has already been open can reopen without one. */
     public boolean needsPermit() {
         return opened.orElseThrow().kind() == SagaEvent.Kind.HAND_OVER && !wasOpen;
     }
@@ -145,7 +145,7 @@ public record SagaState(
         return undo.filter(SagaEvent.UndoRequested::move).isPresent() ? "move" : "undo";
     }
 
-    /** As far as is known. */
+    /** Whether an interface is open, or is being opened. */
     private boolean isOpen() {
         return plan().steps().stream()
                 .filter(step -> step.resource() instanceof Resource.OpenInterface)
@@ -156,7 +156,7 @@ public record SagaState(
         return plan().steps().stream().filter(s -> mark(s) == mark).toList();
     }
 
-    /** Where events are missing before this one, what became of each step is not known: it may be on the host. */
+    /** Applies an event. After a gap in the ordinals, any step without a known result may have changed the host. */
     public SagaState apply(SagaEvent event) {
         if (opened.isEmpty() && !(event instanceof SagaEvent.Opened)) {
             return at(event.ordinal());
@@ -215,7 +215,7 @@ public record SagaState(
         throw new IllegalStateException("no rule for " + event);
     }
 
-    /** Whatever is not known to be done or undone counts as failed: its inverse has to look. */
+    /** Marks each step without a known result as failed, so that it will be reverted. */
     private SagaState doubtful() {
         SagaState doubtful = this;
         for (Step step : opened.map(o -> o.plan().steps()).orElse(List.of())) {
@@ -277,7 +277,7 @@ public record SagaState(
                 evicted);
     }
 
-    /** What is not known to hold is made again; the checkpoint stays the first one. */
+    /** Runs the plan forward again for every step that is not done. Keeps the original checkpoint. */
     private SagaState forwardAgain(String newWhy) {
         Map<String, Mark> held = new HashMap<>(marks);
         held.values().removeIf(mark -> mark != Mark.DONE);
@@ -344,7 +344,7 @@ public record SagaState(
                 evicted);
     }
 
-    /** The new plan's steps are all done; pre-images of steps that were there before stay the first ones. */
+    /** Marks the new plan's steps as done. Steps that existed before keep their original checkpoint. */
     private SagaState adjusted(SagaEvent.AdjustIntended change) {
         Map<String, Facts> facts = new HashMap<>(change.before());
         facts.putAll(before.orElse(Map.of()));

@@ -128,7 +128,7 @@ public final class SagaViews {
                     List.of(),
                     Optional.of(view));
         } else if (ended.outcome() == Outcome.DONE) {
-            // of its own undo, or told to the one that resumes after it
+            // The cause is in this saga if its own undo failed, or else in the reason for the resume.
             String why = state.why().isEmpty() ? opened.reason() : state.why();
             return back
                     ? Answer.of(

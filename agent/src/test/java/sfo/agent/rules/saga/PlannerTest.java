@@ -59,7 +59,7 @@ class PlannerTest {
     }
 
     @Test
-    void targetsAreServedAndAskedBesideTheSharesAndNeedNone() {
+    void targetsAreServedAndVerifiedIndependentlyOfShares() {
         GroupDefinition targets = Sample.with(GROUP.interfaces(), GROUP.volumes(), List.of())
                 .withTargets(List.of(Sample.target("vm", 1), Sample.target("db", 2)));
         Plan plan = plan(targets);
@@ -82,7 +82,7 @@ class PlannerTest {
     }
 
     @Test
-    void aPoolIsImportedWhereAnotherVolumeIsMounted() {
+    void aPoolIsImportedInsteadOfMounted() {
         Volume pool = Sample.on(Volume.FileSystem.ZFS, volume("tank"));
         GroupDefinition group = Sample.with(GROUP.interfaces(), List.of(pool), GROUP.shares());
         assertThat(text(plan(group))).isEqualTo(text(plan(GROUP)));
@@ -92,14 +92,14 @@ class PlannerTest {
     }
 
     @Test
-    void aDatasetOfAPoolThatIsThereAnywayIsOnlyMounted() {
+    void aDatasetIsMountedWithoutAnImport() {
         GroupDefinition group = Sample.with(GROUP.interfaces(), List.of(Sample.dataset("tank")), GROUP.shares());
         assertThat(plan(group).step("storage.mount.tank").orElseThrow().resource())
                 .isInstanceOf(Resource.MountedVolume.class);
     }
 
     @Test
-    void aTargetThatIsAddedTouchesItsServerAndItsProofAlone() {
+    void addingATargetChangesOnlyItsServerAndVerification() {
         GroupDefinition one = GROUP.withTargets(List.of(Sample.target("vm", 1)));
         GroupDefinition two = GROUP.withTargets(List.of(Sample.target("vm", 1), Sample.target("db", 2)));
         assertThat(Adjustment.between(plan(one), plan(two)).apply())
@@ -110,9 +110,9 @@ class PlannerTest {
                 .containsExactly("verify.iscsi", "servers.iscsi");
     }
 
-    /** An interface is never kept up by a service that does not end, and what is mounted waits for every one. */
+    /** A hung service must not keep an interface up, but unmounting must wait for it. */
     @Test
-    void autoServicesHoldOnToTheMountsAloneAndNothingIsTakenBackForThem() {
+    void autoServicesDependOnlyOnMountsAndAreNotEssential() {
         GroupDefinition services = GROUP.withServices(List.of(Sample.scrub("s", "tank", "@daily", Sample.NOON)));
         Plan plan = plan(services);
         Step step = plan.step("services.auto").orElseThrow();
@@ -150,7 +150,7 @@ class PlannerTest {
     }
 
     @Test
-    void twoInterfacesAndBothFamiliesOpenOnlyWhenEverythingStands() {
+    void twoInterfacesOpenOnlyAfterAllOtherSteps() {
         GroupDefinition two = Sample.with(
                 List.of(slot("fo0", "10.77.0.100/24", "fd77::100/64"), slot("fo1", "10.79.0.100/24")),
                 List.of(volume("tank"), volume("pool")),
@@ -213,7 +213,7 @@ class PlannerTest {
     }
 
     @Test
-    void thePlanHashIsOfTheActsAndNotOfTheClaimsId() {
+    void thePlanHashCoversTheStepsButNotTheClaimId() {
         Plan plan = plan(GROUP);
         Claim sameAct = new Claim(2, "b", "another id");
         assertThat(Planner.plan(input(GROUP, sameAct, List.of(), Optional.empty()))
@@ -264,7 +264,7 @@ class PlannerTest {
     }
 
     @Test
-    void aShareThatIsAddedTouchesItsServerAndItsProofAlone() {
+    void addingAShareChangesOnlyItsServerAndVerification() {
         Plan with = plan(GROUP.withShares(List.of(smb("docs", 1), nfs("home", 2), smb("more", 3))));
         Adjustment more = Adjustment.between(plan(GROUP), with);
         assertThat(more.apply()).extracting(Step::id).containsExactly("servers.smb", "verify.smb");
@@ -281,7 +281,7 @@ class PlannerTest {
     }
 
     @Test
-    void aDiskThatBothReachIsHandedOverWithoutAMirror() {
+    void aSharedDiskIsHandedOverWithoutAMirror() {
         GroupDefinition group = Sample.with(GROUP.interfaces(), List.of(Sample.shared("tank")), List.of());
         Target target = new Target("tank", "10.78.0.11", 10_809, "files/tank/3-a");
         assertThat(Planner.plan(input(group, claim(3, "b"), List.of(target), Optional.empty()))
@@ -292,7 +292,7 @@ class PlannerTest {
     }
 
     @Test
-    void whatIsServedChangesBesideItsClientsAndTheMirrorThatItCameWith() {
+    void anAdjustmentKeepsClientConnectionsAndTheHandoversMirror() {
         Claim claim = claim(3, "b");
         Target target = new Target("tank", "10.78.0.11", 10_809, "files-tank-3-a");
         Plan handedOver = Planner.plan(input(GROUP, claim, List.of(target), Optional.empty()));
@@ -319,9 +319,8 @@ class PlannerTest {
                 .contains("storage.mirror.tank");
     }
 
-    /** It is stored, and nothing to change for whoever serves by it. */
     @Test
-    void aDiskThatKeptAHolderOutIsServedOn() {
+    void theSharedDiskGuardIsStoredAndCausesNoAdjustment() {
         Plan plan = plan(Sample.with(GROUP.interfaces(), List.of(Sample.shared("tank")), List.of()));
         Plan guarded = Planner.guarded(plan);
         assertThat(guarded).isNotEqualTo(plan);
@@ -331,7 +330,7 @@ class PlannerTest {
     }
 
     @Test
-    void whatGoesIsRevertedLastFirst() {
+    void removedStepsAreRevertedLastFirst() {
         Plan bare = plan(Sample.with(GROUP.interfaces(), List.of(), List.of()));
         Adjustment less = Adjustment.between(plan(GROUP), bare);
         assertThat(less.apply()).isEmpty();
@@ -392,7 +391,7 @@ class PlannerTest {
     }
 
     @Test
-    void ofAHandOversTargetsEachVolumeGetsItsOwn() {
+    void eachVolumeGetsOnlyItsOwnHandoverTarget() {
         GroupDefinition two = Sample.with(GROUP.interfaces(), List.of(volume("tank"), volume("pool")), List.of());
         Target pool = new Target("pool", "10.78.0.12", 10_810, "files-pool");
         Plan plan = Planner.plan(input(two, claim(3, "a"), List.of(pool), Optional.empty()));
@@ -402,7 +401,7 @@ class PlannerTest {
     }
 
     @Test
-    void aVolumeThatIsMountedNowhereIsNoPlan() {
+    void rejectsAVolumeWithoutAMountPoint() {
         GroupDefinition odd = Sample.with(GROUP.interfaces(), List.of(volume("odd")), List.of());
         assertThatThrownBy(() -> plan(odd)).hasMessage("no mount point for volume odd");
     }

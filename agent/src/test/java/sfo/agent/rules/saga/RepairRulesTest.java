@@ -18,7 +18,7 @@ class RepairRulesTest {
     }
 
     @Test
-    void aServerIsStartedAgainWhenTwoLooksMissItAndNothingBelowItIsGone() {
+    void restartsAServerAfterTwoFailedProbesIfItsStorageIsIntact() {
         assertThat(RepairRules.toMend(List.of(SMB, NFS), List.of(SMB))).containsExactly(SMB);
         assertThat(RepairRules.toMend(List.of(SMB), List.of())).isEmpty();
         assertThat(RepairRules.toMend(List.of(), List.of(SMB))).isEmpty();

@@ -26,8 +26,8 @@ import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
 /**
- * Runs a random plan on a model of a host, with a journal, random failures, crashes, undos and releases, and checks at
- * every act and at the end what has to be true. The model of a host is the set of steps of which something is there.
+ * Runs a random plan with random failures, crashes, undos and releases, and checks the invariants after every action.
+ * The host is modelled as the set of steps that are at least partly applied.
  */
 final class SagaDriver {
     private static final int TURNS = 3000;
@@ -40,7 +40,7 @@ final class SagaDriver {
     private final double failingInverses;
     private final List<SagaEvent> journal = new ArrayList<>();
     private final Set<String> onHost = new TreeSet<>();
-    /** What acts now, by step; true for an inverse. */
+    /** The running steps; true for a revert. */
     private final Map<String, Boolean> acting = new TreeMap<>();
 
     private final Set<String> troubles = new TreeSet<>();
@@ -91,7 +91,7 @@ final class SagaDriver {
         assertThat(replayed()).as("seed %d: a replay gives the same", seed).isEqualTo(state);
     }
 
-    /** A saga that is done may be undone some time later; here now and then at once. */
+    /** Whether the run has ended. Half of the completed saga runs continue with an undo or release. */
     private boolean isOver() {
         if (state.ended().isEmpty()) {
             return false;
@@ -147,7 +147,7 @@ final class SagaDriver {
         decide();
     }
 
-    /** The agent dies: acts end half done, or are all done although nobody heard of it. */
+    /** Kills the agent. Each running step is left partly applied, or complete but unrecorded. */
     private void crash() {
         troubles.add("crash");
         acting.forEach((step, inverse) -> {

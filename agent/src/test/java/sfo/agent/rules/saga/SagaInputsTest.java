@@ -26,7 +26,7 @@ import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
-/** I2 and I3: what a saga stores and does about each thing that comes in, and in which order. */
+/** Tests I2 and I3: the events and effects for each input, and their order. */
 @Timeout(20)
 class SagaInputsTest {
     private static final Instant NOW = NOON.plusSeconds(90);
@@ -42,7 +42,7 @@ class SagaInputsTest {
         return checkpointed(opened(Kind.FAILOVER, steps));
     }
 
-    /** The steps are done, one after the other, and the saga is over. */
+    /** The state of a saga that has completed these steps. */
     private static SagaState done(Kind kind, Step... steps) {
         SagaState state = checkpointed(opened(kind, steps));
         for (Step step : steps) {
@@ -106,7 +106,7 @@ class SagaInputsTest {
     }
 
     @Test
-    void whatWasAppliedIsStoredAndTheNextStepBegins() {
+    void storesAStepsSuccessAndStartsTheNext() {
         SagaDecision next = on(intended(begun(ONE, TWO), "one"), new SagaInput.Applied("one", "", 7));
         assertThat(next.events())
                 .containsExactly(
@@ -123,7 +123,7 @@ class SagaInputsTest {
     }
 
     @Test
-    void whatFailedTurnsItBackAndIsRevertedAtOnce() {
+    void aFailedStepStartsTheRollbackAtOnce() {
         SagaDecision failed = on(intended(begun(ONE), "one"), new SagaInput.Applied("one", "no carrier", 7));
         assertThat(failed.events())
                 .containsExactly(
@@ -167,7 +167,7 @@ class SagaInputsTest {
     }
 
     @Test
-    void whereThatIsForAnUndoItIsMadeAgain() {
+    void anUndoWhoseRevertKeepsFailingReappliesThePlan() {
         SagaState state = stuck(undoing(done(Kind.FAILOVER, ONE)));
         SagaDecision last = on(state, new SagaInput.Reverted("one", "busy", 3));
         long ordinal = last.state().ordinal();
@@ -180,16 +180,16 @@ class SagaInputsTest {
         assertThat(last.effects()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.Apply(ONE));
     }
 
-    /** It was told to let go, or its appliance booted: nobody says that the group may be served here. */
+    /** After a release or a reboot, this appliance's claim is not confirmed. */
     @Test
-    void unlessAnotherApplianceMayHoldTheGroup() {
+    void aFailedUndoNeedsAttentionIfAnotherApplianceMayOwnTheGroup() {
         SagaState state = stuck(undoing(done(Kind.FAILOVER, ONE)));
         SagaDecision last = SagaRules.on(state, new SagaInput.Reverted("one", "busy", 3), true, true, NOW);
         assertThat(last.state().ended().orElseThrow().outcome()).isEqualTo(Outcome.NEEDS_ATTENTION);
         assertThat(last.effects()).containsExactly(new SagaEffect.TellMoved(), new SagaEffect.TellEnded());
     }
 
-    /** Before its inverse fails for the last time. */
+    /** The state just before the last attempt to revert fails. */
     private static SagaState stuck(SagaState back) {
         SagaState state = back;
         for (int failures = 0; failures < 3; failures++) {
@@ -204,7 +204,7 @@ class SagaInputsTest {
     }
 
     @Test
-    void whatIsRevertedIsStoredAndOnlyWhatIsBeingReverted() {
+    void storesARevertsResultOnlyIfItWasIntended() {
         SagaState state = turned(done(Kind.FAILOVER, ONE));
         nothing(on(state, new SagaInput.Reverted("one", "", 3)));
         SagaState reverting = state.apply(new SagaEvent.InverseIntended(state.ordinal() + 1, "one", NOON));
@@ -267,7 +267,7 @@ class SagaInputsTest {
     }
 
     @Test
-    void whatAnotherHoldsIsReleasedWhicheverWayItGoes() {
+    void aReleaseRevertsTheSagaInAnyState() {
         SagaInput release = new SagaInput.Release("held by 3-c");
         SagaDecision forward = on(intended(begun(ONE, TWO), "one"), release);
         assertThat(forward.events()).containsExactly(new SagaEvent.TurnedBack(4, "held by 3-c", NOW));
@@ -285,7 +285,7 @@ class SagaInputsTest {
     }
 
     @Test
-    void aReportSaysAgainWhatWasSaidLast() {
+    void aReportRepeatsTheLastNotification() {
         SagaInput report = new SagaInput.Report();
         assertThat(on(SagaState.EMPTY, report).effects()).containsExactly(new SagaEffect.TellNeverOpened());
         nothing(on(begun(ONE), report));
@@ -303,7 +303,7 @@ class SagaInputsTest {
     }
 
     @Test
-    void aChangeIsStoredBeforeItActsAndOnlyWhereItIsServed() {
+    void aChangeIsStoredBeforeItRunsAndRequiresAServedGroup() {
         SagaState served = done(Kind.START, ONE);
         SagaInput prepared = new SagaInput.AdjustPrepared(WIDER, Map.of("two", DOWN), "");
         SagaDecision decision = on(served, prepared);
@@ -330,7 +330,7 @@ class SagaInputsTest {
     }
 
     @Test
-    void aChangeIsOverOnceWithOrWithoutAnError() {
+    void aChangeEndsExactlyOnce() {
         SagaState state = adjusting();
         SagaDecision over = on(state, new SagaInput.AdjustOver(AdjustResult.of("")));
         assertThat(over.events()).containsExactly(new SagaEvent.AdjustEnded(state.ordinal() + 1, true, "", NOW));
@@ -351,7 +351,7 @@ class SagaInputsTest {
     }
 
     @Test
-    void inTheSameBootNothingGoesForwardBeforeItIsKnownThatWhatWasDoneHolds() {
+    void verifiesCompletedStepsBeforeContinuingAfterARestart() {
         Step proof = new Step(
                 "free",
                 Phase.NETWORK,
@@ -387,7 +387,7 @@ class SagaInputsTest {
     }
 
     @Test
-    void whatWasCheckedAfterItWasReleasedOrEndedGoesOnBack() {
+    void aLateCheckDoesNotResumeAReleasedOrEndedSaga() {
         SagaState back = turned(intended(begun(ONE), "one"));
         SagaDecision checked = on(back, new SagaInput.Checked(""));
         assertThat(checked.events())
@@ -398,14 +398,14 @@ class SagaInputsTest {
     }
 
     @Test
-    void whatWaitedForNothingGoesOnAfterARestart() {
+    void startsReadyStepsAfterARestart() {
         SagaDecision checked = on(begun(ONE), new SagaInput.Checked(""));
         assertThat(checked.events()).containsExactly(new SagaEvent.StepIntended(3, "one", Facts.NOTHING, NOW));
         assertThat(checked.effects()).contains(new SagaEffect.Apply(ONE));
     }
 
     @Test
-    void afterABootEverythingIsTakenBack() {
+    void rollsBackAfterAReboot() {
         SagaState state = intended(begun(ONE, TWO), "one");
         SagaDecision booted = on(state, read(false, false));
         assertThat(booted.events())
@@ -418,9 +418,11 @@ class SagaInputsTest {
                 .noneMatch(SagaEffect.Check.class::isInstance);
     }
 
-    /** It may lie there since an operation that an operator closed; else it would stay open beside the next holder. */
+    /**
+     * An operation that an operator resolved can leave an interface up. It must not stay up beside the next owner's.
+     */
     @Test
-    void whatWasThereOfTheGroupBeforeGoesWithItOnceItWasOpen() {
+    void removesPreexistingGroupResourcesOnceItWasOpen() {
         Resource fo0 = new Resource.OpenInterface("files", Sample.slot("fo0", "10.77.0.100/24"), "b", List.of());
         Step open = new Step("open.fo0", Phase.OPEN, fo0, List.of(), 1000, true);
         SagaState begun = on(
@@ -434,7 +436,7 @@ class SagaInputsTest {
 
     /** A volume that a client may have written to is no longer what it was before its promotion. */
     @Test
-    void whatTurnsBackWhenItMayHaveBeenOpenIsToldSo() {
+    void marksVolumesAsServedIfAnInterfaceMayHaveOpened() {
         Resource fo0 = new Resource.OpenInterface("files", Sample.slot("fo0", "10.77.0.100/24"), "b", List.of());
         Step alone = new Step("open.fo0", Phase.OPEN, fo0, List.of(), 1000, true);
         Resource tank = new Resource.PrimaryVolume("files", Sample.volume("tank"), "b", claim(2, "b"));
@@ -470,14 +472,14 @@ class SagaInputsTest {
     }
 
     @Test
-    void whatHasEndedStaysSoAndWhatNeverOpenedIsNothing() {
+    void recoveryDoesNotChangeAnEndedOrUnopenedSaga() {
         assertThat(on(done(Kind.START, ONE), read(false, false)).effects()).containsExactly(new SagaEffect.TellMoved());
         assertThat(on(done(Kind.START, ONE), read(false, false)).events()).isEmpty();
         nothing(on(SagaState.EMPTY, read(false, true)));
     }
 
     @Test
-    void whoeverWaitsForWhatTheJournalDidNotTakeIsTold() {
+    void answersPendingRequestsAfterAJournalFailure() {
         assertThat(on(SagaState.EMPTY, read(true, true)).effects()).containsExactly(new SagaEffect.TellNeverOpened());
         assertThat(on(done(Kind.START, ONE), read(true, true)).effects())
                 .containsExactly(
@@ -489,9 +491,11 @@ class SagaInputsTest {
         assertThat(on(begun(ONE), read(true, true)).effects()).doesNotContain(new SagaEffect.TellEnded());
     }
 
-    /** Else its member would go back to terms by which what is served passes nothing. */
+    /**
+     * Otherwise the member would restore its previous quorum settings, and a new lease filter would block all traffic.
+     */
     @Test
-    void whatTheJournalHasThoughItSaidThatItFailedIsDone() {
+    void aChangeSucceedsIfItWasStoredDespiteAJournalError() {
         SagaState served = done(Kind.START, ONE);
         assertThat(on(served, new SagaInput.JournalRead(true, true, Optional.empty(), Optional.of(served.plan())))
                         .effects())
@@ -499,7 +503,7 @@ class SagaInputsTest {
     }
 
     @Test
-    void aChangeThatWasUnderWayIsTakenBackInTheSameBootAndForgottenInAnother() {
+    void anInterruptedChangeIsRolledBackOrDroppedAfterAReboot() {
         SagaDecision same = on(adjusting(), read(false, true));
         assertThat(same.events()).isEmpty();
         assertThat(same.effects())
@@ -513,7 +517,7 @@ class SagaInputsTest {
     }
 
     @Test
-    void whatIsUndoneOrOnlyAProofIsNoOpenItemOfARepairedJournal() {
+    void revertedStepsAndChecksAreNotOpenItemsAfterAJournalRepair() {
         SagaState state = turned(done(Kind.FAILOVER, ONE, TWO));
         state = state.apply(new SagaEvent.InverseIntended(state.ordinal() + 1, "two", NOON))
                 .apply(new SagaEvent.StepUndone(state.ordinal() + 2, "two", 1, NOON));
@@ -523,7 +527,7 @@ class SagaInputsTest {
                 .satisfiesExactly(Says.text("journal was repaired", "reboot"), Says.text("one: done"));
     }
 
-    // --- what events add up to
+    // --- state from events
 
     @Test
     void marksAreNamedForPeople() {
@@ -552,7 +556,7 @@ class SagaInputsTest {
     }
 
     @Test
-    void aGapInTheJournalLeavesWhatIsKnownAndDoubtsTheRest() {
+    void aJournalGapMarksStepsWithoutAResultAsFailed() {
         SagaState state = intended(intended(begun(ONE, step("two"), step("three"), step("four")), "one"), "two")
                 .apply(new SagaEvent.StepDone(5, "one", 1, NOON));
         SagaState gap = state.apply(new SagaEvent.StepDone(9, "three", 4, NOON));

@@ -30,15 +30,15 @@ public class SagaRulesTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    void whateverFailsOrCrashesASagaEndsDoneOrUndoneOrNamesWhatIsOpen(long seed) {
+    void randomRunsCompleteRollBackOrListTheirOpenItems(long seed) {
         SagaDriver driver = new SagaDriver(seed);
         driver.run();
         assertThat(driver.state().ended()).as("seed %d", seed).isPresent();
     }
 
-    /** The runs above would prove little if some kind of end never came. */
+    /** Guards against random runs that never reach some outcome or fault. */
     @Test
-    void theRandomRunsEndInEveryWayAndPassThroughEveryKindOfTrouble() {
+    void theRandomRunsCoverEveryOutcomeAndFault() {
         Map<String, Integer> seen = new java.util.TreeMap<>();
         seeds().forEach(seed -> {
             SagaDriver driver = new SagaDriver(seed);
@@ -84,7 +84,7 @@ public class SagaRulesTest {
     }
 
     @Test
-    void aStepThatStillActsIsUndoneOnlyOnceItIsOver() {
+    void aRunningStepIsRevertedOnlyAfterItEnds() {
         Step one = step("one");
         SagaState back = checkpointed(opened(Kind.FAILOVER, one, step("two")))
                 .apply(new SagaEvent.StepIntended(3, "one", Facts.NOTHING, NOON))
@@ -116,14 +116,14 @@ public class SagaRulesTest {
     }
 
     @Test
-    void aStepThatWaitsForNothingThatEverEndsIsNotCalledDone() {
+    void aStepWithAMissingDependencyRollsBack() {
         SagaState state = checkpointed(opened(Kind.FAILOVER, step("one", "one-that-is-not-there")));
         assertThat(SagaRules.next(state, true, false))
                 .containsExactly(new Act.TurnBack("network namespace one: depends on a step that cannot complete"));
     }
 
     @Test
-    void whatCannotBeTakenDownIsNamedTogetherWithWhatItKeeps() {
+    void reportsAStuckResourceAndThoseItDependsOn() {
         SagaState state = checkpointed(opened(Kind.FAILOVER, step("below"), step("above", "below")));
         state = state.apply(new SagaEvent.StepIntended(3, "below", Facts.NOTHING, NOON))
                 .apply(new SagaEvent.StepDone(4, "below", 1, NOON))
@@ -144,7 +144,7 @@ public class SagaRulesTest {
     }
 
     @Test
-    void anUndoThatCannotTakeAllDownIsGivenUpAndWhatIsGoneIsMadeAgain() {
+    void aStuckUndoIsAbandonedAndRestoresTheStoppedResources() {
         Step mount = step("mount");
         Step address = new Step(
                 "open",
@@ -183,7 +183,7 @@ public class SagaRulesTest {
     }
 
     @Test
-    void whereTheJournalLacksEventsWhateverIsNotKnownIsUndone() {
+    void revertsStepsWithUnknownResultsAfterAJournalGap() {
         SagaState state = checkpointed(opened(Kind.FAILOVER, step("one"), step("two", "one"), step("three", "two")))
                 .apply(new SagaEvent.StepIntended(3, "one", Facts.NOTHING, NOON))
                 .apply(new SagaEvent.StepDone(4, "one", 1, NOON))
@@ -204,7 +204,7 @@ public class SagaRulesTest {
     }
 
     @Test
-    void whatWasOpenWhenTheJournalWasRepairedNeedsAttentionAndIsNeverGuessed() {
+    void anOpenSagaNeedsAttentionAfterAJournalRepair() {
         SagaState state = checkpointed(opened(Kind.FAILOVER, step("one"), step("two")))
                 .apply(new SagaEvent.StepIntended(3, "one", Facts.NOTHING, NOON));
         SagaDecision decision = journalRead(state, NOON.plusSeconds(60));
