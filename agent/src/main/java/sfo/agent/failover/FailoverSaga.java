@@ -52,11 +52,11 @@ import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
 /**
- * Carries one plan out, forward or back. {@link SagaRules} decides; this actor stores each decision before it acts, and
- * hands the acts to the {@link StepRunner}. Restarted, it goes on in the direction it had, and asks the host what is true.
+ * Applies or reverts one plan. {@link SagaRules} makes the decisions; this actor stores each one, and then has the
+ * {@link StepRunner} carry it out. After a restart, it inspects the host and continues in the same direction.
  */
 public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Command, SagaEvent, SagaState> {
-    /** An inverse that failed is tried again after this, times the number of its failures. */
+    /** The delay before a failed revert is retried, multiplied by the number of failures. */
     private static final Duration RETRY = Duration.ofMillis(300);
 
     public sealed interface Command {}
@@ -74,21 +74,21 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
 
     private record RevertNow(Step step) implements Command {}
 
-    /** What its parent is told. */
+    /** The saga's notifications to its parent. */
     public sealed interface Told {
         String saga();
 
         record Moved(String saga, SagaState state) implements Told {}
 
-        /** Everything is released; {@code permitted} if the permit was stored before a restart. */
+        /** All resources are stopped. If a permit was stored before a restart, the state contains it. */
         record WantsHandOver(String saga, SagaState state) implements Told {}
 
         record PermitStored(String saga, SagaEvent.Permitted permit) implements Told {}
 
-        /** @param id of the {@link Adjust} that is over */
+        /** @param id identifies the completed {@link Adjust} */
         record Adjusted(String saga, String id, AdjustResult result, SagaState state) implements Told {}
 
-        /** What is wrong with what is served, for people. */
+        /** The result of a probe, with a message for each broken resource. */
         record Looked(String saga, List<String> broken) implements Told {}
 
         /** @param error empty if every step succeeded */
@@ -96,7 +96,7 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
 
         record Ended(String saga, SagaState state) implements Told {}
 
-        /** The agent ended before this saga was stored: nothing was touched. */
+        /** The saga's first event was never stored, so nothing was changed. */
         record NeverOpened(String saga) implements Told {}
     }
 
@@ -108,27 +108,27 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
     private final ActorContext<Command> context;
     private final TimerScheduler<Command> timers;
     private volatile BooleanSupplier mayOpen = () -> false;
-    /** Another appliance holds the group: whatever is still queued, the interface does not open any more. */
+    /** Set when another appliance owns the group. Queued steps must then not open an interface. */
     private volatile boolean released;
 
-    /** Nothing is made to hold again any more. */
+    /** Set when the saga begins to revert. Repairs must then not apply any resource. */
     private volatile boolean goesBack;
 
     private boolean looking;
     private boolean repairing;
     private List<Step> missing = List.of();
 
-    /** Whether this actor has read its journal already: it does so again only because the journal failed. */
+    /** Whether this actor has already recovered once. It recovers again only after a journal failure. */
     private boolean readBefore;
-    /** Until it has decided what follows from what it read, all else waits. */
+    /** False until the recovered state has been processed. Other commands wait until then. */
     private boolean ready;
 
-    /** The {@link Adjust} that is to be answered; one from before a restart is not. */
+    /** The {@link Adjust} that awaits a reply. A request from before a restart gets none. */
     private Optional<Adjust> asked = Optional.empty();
 
     private Ahead ahead = Ahead.NOTHING;
 
-    /** @param repaired when this appliance's journal was repaired, if it may lack something since */
+    /** @param repaired the time of a journal repair that may have lost events */
     public static Behavior<Command> create(
             String saga, String boot, Optional<Instant> repaired, StepRunner runner, ActorRef<Told> parent) {
         return Behaviors.setup(context -> Behaviors.withTimers(
@@ -446,7 +446,10 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
                 (result, e) -> new Submit(new SagaInput.AdjustOver(e == null ? result : AdjustResult.of(cause(e)))));
     }
 
-    /** Why a step must not act any more; asked right before it does, since fsync and queues take their time. */
+    /**
+     * Supplies the reason why a step must not run, or "". It is evaluated just before the step, because fsync and
+     * queues add delay.
+     */
     private Supplier<String> unless(SagaState state, Step step) {
         boolean permitted = state.needsPermit();
         return () -> {
@@ -501,7 +504,9 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
                 .toCompletableFuture();
     }
 
-    /** What was seen a moment before it is asked for, by resource; what could not be looked at then is looked at again. */
+    /**
+     * The results of inspections that began before the checkpoint. A failed inspection is repeated for the checkpoint.
+     */
     private record Ahead(Map<Resource, CompletableFuture<Facts>> seen, long at) {
         private static final Ahead NOTHING = new Ahead(Map.of(), 0);
         private static final Duration FRESH = Duration.ofSeconds(3);
@@ -535,7 +540,7 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
                 (before, error) -> new SagaInput.AdjustPrepared(plan, before, error));
     }
 
-    /** The first that is missing says enough. */
+    /** Checks that completed steps still hold, and reports only the first that does not. */
     private void check(List<Step> done) {
         context.pipeToSelf(ResourceProbe.at(runner, saga, done), (seen, e) -> {
             String first = e != null

@@ -18,10 +18,8 @@ final class ResourceProbe {
     private ResourceProbe() {}
 
     /**
-     * What was found.
-     *
-     * @param missing steps that do not hold
-     * @param broken what is wrong, for people
+     * @param missing the steps whose resources are not in the desired state
+     * @param broken a message for each problem
      */
     record Seen(List<Step> missing, List<String> broken) {}
 
@@ -48,7 +46,7 @@ final class ResourceProbe {
         });
     }
 
-    /** The value is what is wrong still; {@code unless} as in {@link StepRunner#apply}. */
+    /** Completes with the remaining problems. {@code unless} is as in {@link StepRunner#apply}. */
     static CompletionStage<List<String>> mend(
             StepRunner runner, String saga, List<Step> steps, Supplier<String> unless) {
         CompletionStage<List<String>> sofar = CompletableFuture.completedFuture(List.of());
@@ -69,7 +67,7 @@ final class ResourceProbe {
         return sofar;
     }
 
-    /** A server that hangs may pass for one that needs no change. */
+    /** Inspects a server again after its repair, because the apply may have left a hung one running. */
     private static CompletionStage<Outcome> verified(StepRunner runner, String saga, Step step, Outcome outcome) {
         return !outcome.ok() || step.phase() != Phase.SERVERS
                 ? CompletableFuture.completedFuture(outcome)

@@ -28,8 +28,8 @@ import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
 /**
- * Runs adapters on a bounded pool of threads for blocking work, one at a time for each resource. Outlives the actor
- * system: a step of an actor system that ended keeps its resource until it is over.
+ * Runs adapter calls on a bounded thread pool, one at a time per resource. It outlives the actor system, so a step from
+ * before an actor system restart still excludes others until it ends.
  */
 public final class StepRunner implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(StepRunner.class);
@@ -43,7 +43,7 @@ public final class StepRunner implements AutoCloseable {
     private final ExecutorService waits = pool();
     final SystemShutdown shutdown = new SystemShutdown();
 
-    /** How an act ended. {@code error} is empty if it is as it should be. */
+    /** The result of an apply or revert. {@code error} is empty on success. */
     public record Outcome(String error, long millis, List<String> evicted) {
         public Outcome(String error, long millis) {
             this(error, millis, List.of());
@@ -59,7 +59,10 @@ public final class StepRunner implements AutoCloseable {
         host.adapters().forEach(adapter -> adapters.put(adapter.kind(), adapter));
     }
 
-    /** The thread that idled last takes what comes, and a standby's end: each is 80 KiB. What blocks is not replaced. */
+    /**
+     * Reuses the most recently idle thread, so that unneeded ones expire; each costs 80 KiB. Blocked threads are not
+     * replaced.
+     */
     private static ExecutorService pool() {
         return new ForkJoinPool(
                 THREADS,
@@ -89,7 +92,10 @@ public final class StepRunner implements AutoCloseable {
         return on(pool, work);
     }
 
-    /** Runs what may wait for another appliance: on threads of its own, so that no step and no lease waits for that. */
+    /**
+     * Runs work that may wait for another appliance. It has separate threads, so that it delays no step or lease
+     * renewal.
+     */
     public <T> CompletionStage<T> waiting(Callable<T> work) {
         return on(waits, work);
     }
@@ -130,17 +136,19 @@ public final class StepRunner implements AutoCloseable {
         });
     }
 
-    /** Applies. If the adapter fails or its time runs out, what is true on the host decides. */
+    /** Applies the step. After an error or timeout, an inspection decides whether it succeeded. */
     public CompletionStage<Outcome> apply(String saga, Step step) {
         return apply(saga, step, () -> "");
     }
 
-    /** @param unless asked right before it acts: why it must not, or empty */
+    /** @param unless evaluated just before the step; a non-empty reason prevents it */
     public CompletionStage<Outcome> apply(String saga, Step step, Supplier<String> unless) {
         return acting(step, false, () -> actUnless(saga, step, unless));
     }
 
-    /** After a restart: ends what is left of the step's commands, asks the host, and applies again if it does not hold. */
+    /**
+     * Recovers a step after a restart: ends its leftover processes, inspects the resource and applies it if necessary.
+     */
     public CompletionStage<Outcome> settle(String saga, Step step, Supplier<String> unless) {
         return acting(step, false, () -> {
             host.endOrphans(tag(saga, step), call(saga, step));
@@ -161,7 +169,7 @@ public final class StepRunner implements AutoCloseable {
         });
     }
 
-    /** Reverts to {@code before}; first ends what is left of the step's commands. */
+    /** Ends the step's leftover processes, and reverts to {@code before}. */
     public CompletionStage<Outcome> revert(String saga, Step step, Facts before) {
         List<String> evicted = new CopyOnWriteArrayList<>();
         Consumer<String> onEviction = holder -> {
@@ -187,7 +195,9 @@ public final class StepRunner implements AutoCloseable {
                 .thenApply(outcome -> new Outcome(outcome.error(), outcome.millis(), List.copyOf(evicted)));
     }
 
-    /** As {@link #revert}, when the group is released. What waits for a failed volume could not be stopped otherwise. */
+    /**
+     * Like {@link #revert}, but first disconnects failed volumes, because processes blocked on them cannot be stopped.
+     */
     CompletionStage<Outcome> release(String saga, Step step, Facts before) {
         if (step.phase() == Phase.OPEN
                 || step.phase() == Phase.SERVICES
@@ -277,7 +287,7 @@ public final class StepRunner implements AutoCloseable {
         return new Outcome(error, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
     }
 
-    /** After what was asked of the resource before; who waits takes no thread. */
+    /** Queues the work behind earlier calls for the same resource, without blocking a thread. */
     private <T> CompletionStage<T> exclusively(Resource resource, Callable<T> work) {
         String key = resource.getClass().getSimpleName() + " " + resource.group() + " " + resource.title();
         CompletableFuture<T> mine = new CompletableFuture<>();

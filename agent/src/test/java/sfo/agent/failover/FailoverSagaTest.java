@@ -34,7 +34,10 @@ import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
-/** I2 and I3: whatever happens on the host, or to the agent, the saga ends done or undone, and never acts unwritten. */
+/**
+ * Tests I2 and I3: despite host failures and restarts, a saga completes or rolls back, and logs each step before it
+ * runs.
+ */
 class FailoverSagaTest {
     private static final ActorTestKit KIT = ActorTestKit.create(
             "saga",
@@ -90,7 +93,7 @@ class FailoverSagaTest {
     }
 
     @Test
-    void whatWasLookedAtAheadIsTheCheckpointAndWhatCouldNotBeIsLookedAtAgain() {
+    void theCheckpointReusesEarlyInspectionsAndRepeatsFailedOnes() {
         host.failing.put("inspect two", 1);
         ActorRef<Command> actor = start("boot");
         actor.tell(new FailoverSaga.Submit(new SagaRequest.Prepare(plan(ONE, TWO), 10)));
@@ -124,7 +127,7 @@ class FailoverSagaTest {
     }
 
     @Test
-    void aServerThatEndedIsStartedAgainAtTheSecondLookAndNothingElseIs() {
+    void restartsOnlyAnExitedServerAtTheSecondProbe() {
         Step server = new Step("server", Phase.SERVERS, new Resource.GroupHost("server"), List.of("one"), 5000, true);
         ActorRef<Command> ref = start("boot");
         open(ref, Kind.FAILOVER, ONE, server);
@@ -152,7 +155,7 @@ class FailoverSagaTest {
     }
 
     @Test
-    void afterARestartTheNextChangeWaitsUntilTheOneThatWasUnderWayIsTakenBackOfWhichNobodyIsTold() {
+    void aNewChangeWaitsForTheSilentRollbackOfAnInterruptedOne() {
         changing("more");
         CountDownLatch go = hold("revert more");
         ActorRef<Command> actor = start("boot");
@@ -199,7 +202,7 @@ class FailoverSagaTest {
         assertThat(host.there).containsExactlyInAnyOrder("one", "two", "open");
     }
 
-    /** It served, and its agent ended while something was added to that. */
+    /** Stores the journal of a saga whose agent died while it was adding a resource. */
     private void changing(String added) {
         List<SagaEvent> log = intended(Kind.FAILOVER, "one", "two", "open", "");
         log.add(new SagaEvent.Ended(log.size() + 1, Outcome.DONE, List.of(), java.time.Instant.EPOCH));
@@ -210,7 +213,7 @@ class FailoverSagaTest {
         host.there.addAll(List.of("one", "two", "open", added));
     }
 
-    /** Whatever it was told before this is done, or waits. */
+    /** Waits until the actor has handled or stashed all earlier messages. */
     private static void ask(ActorRef<Command> actor) {
         TestProbe<SagaState> shown = KIT.createTestProbe(SagaState.class);
         actor.tell(new FailoverSaga.Show(state -> shown.getRef().tell(state)));
@@ -234,7 +237,7 @@ class FailoverSagaTest {
     }
 
     @Test
-    void stepsThatNeedNothingOfOneAnotherRunTogether() {
+    void independentStepsRunInParallel() {
         CountDownLatch go = hold("apply one");
         open(start("boot"), Kind.FAILOVER, ONE, step("other"));
         await().until(() -> host.there.contains("other"));
@@ -255,7 +258,7 @@ class FailoverSagaTest {
     }
 
     @Test
-    void aSagaThatTheJournalDoesNotTakeNeverBegins() {
+    void aSagaDoesNotBeginIfItsFirstEventCannotBeStored() {
         JOURNAL.failNextPersisted("saga-" + saga);
         open(start("boot"), Kind.FAILOVER, ONE);
         awaitTold(Told.NeverOpened.class);
@@ -263,7 +266,7 @@ class FailoverSagaTest {
     }
 
     @Test
-    void anUndoThatTheJournalDoesNotTakeLeavesEverythingServed() {
+    void anUndoThatCannotBeStoredLeavesEverythingServed() {
         ActorRef<Command> actor = start("boot");
         open(actor, Kind.FAILOVER, ONE);
         ended();
@@ -296,7 +299,7 @@ class FailoverSagaTest {
     }
 
     @Test
-    void afterATimeOutTheHostDecidesWhetherItWasDone() {
+    void anInspectionDecidesTheOutcomeAfterATimeout() {
         host.lying.add("apply one");
         open(start("boot"), Kind.FAILOVER, ONE, TWO);
         assertThat(ended().ended().orElseThrow().outcome()).isEqualTo(Outcome.DONE);
@@ -328,7 +331,7 @@ class FailoverSagaTest {
     }
 
     @Test
-    void aRestartInTheMiddleAsksTheHostAndGoesOn() {
+    void inspectsTheHostAndContinuesAfterARestart() {
         store(intended(Kind.FAILOVER, "one", "two"));
         host.there.add("one");
         start("boot");
@@ -338,7 +341,7 @@ class FailoverSagaTest {
     }
 
     @Test
-    void aRestartOnTheWayBackGoesOnBack() {
+    void continuesARollbackAfterARestart() {
         List<SagaEvent> events = intended(Kind.FAILOVER, "one", "two");
         events.add(new SagaEvent.TurnedBack(events.size() + 1, "told to", java.time.Instant.EPOCH));
         events.add(new SagaEvent.InverseIntended(events.size() + 1, "two", java.time.Instant.EPOCH));
@@ -364,7 +367,7 @@ class FailoverSagaTest {
     }
 
     @Test
-    void whatWasUnderWayIsUndoneTooWhereSomethingBeforeItNoLongerHolds() {
+    void revertsAnInterruptedStepIfAnEarlierOneNoLongerHolds() {
         store(intended(Kind.FAILOVER, "one", "two", "open"));
         host.there.add("one");
         host.there.add("open");
@@ -374,7 +377,7 @@ class FailoverSagaTest {
     }
 
     @Test
-    void whatWasUnderWayIsUndoneTooWhereAnotherAppliancesClaimComesFirst() {
+    void revertsAnInterruptedStepIfAnotherApplianceClaimsTheGroup() {
         store(intended(Kind.FAILOVER, "one", "two"));
         host.there.add("one");
         CountDownLatch go = hold("inspect one");
@@ -406,9 +409,9 @@ class FailoverSagaTest {
         assertThat(host.there).isEmpty();
     }
 
-    /** I1: nobody knows whether the permit still holds; its giver may serve again. */
+    /** I1: after a restart, the permit may have expired and its giver may be serving again. */
     @Test
-    void anOpeningThatARestartCutOffIsNotMadeUpForUnderAPermit() {
+    void doesNotRetryAnInterruptedOpenUnderAPermit() {
         store(intended(Kind.HAND_OVER, "one", "two", "open"));
         host.there.addAll(List.of("one", "two"));
         start("boot");
@@ -418,7 +421,7 @@ class FailoverSagaTest {
     }
 
     @Test
-    void anOpeningThatWasOverWhenTheAgentEndedCounts() {
+    void keepsAnOpenThatCompletedBeforeTheRestart() {
         store(intended(Kind.HAND_OVER, "one", "two", "open"));
         host.there.addAll(List.of("one", "two", "open"));
         start("boot");
@@ -468,7 +471,7 @@ class FailoverSagaTest {
     }
 
     @Test
-    void asksThatComeTwiceChangeNothing() {
+    void ignoresDuplicateRequests() {
         ActorRef<Command> ref = start("boot");
         ref.tell(new FailoverSaga.Submit(new SagaInput.Undo("a", "root", "too early")));
         open(ref, Kind.FAILOVER, ONE);
@@ -535,7 +538,10 @@ class FailoverSagaTest {
         JOURNAL.persistForRecovery("saga-" + saga, List.<Object>copyOf(events));
     }
 
-    /** All are done but the last, whose intent is stored alone; "" for a last one that has not begun. */
+    /**
+     * The events for these steps, all done except the last, which has only its intent. End with "" to complete them
+     * all.
+     */
     private List<SagaEvent> intended(Kind kind, String... steps) {
         List<SagaEvent> events = new java.util.ArrayList<>();
         java.time.Instant at = java.time.Instant.EPOCH;

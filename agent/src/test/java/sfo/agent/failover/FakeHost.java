@@ -25,20 +25,20 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
-/** A host on which group hosts are there or not, and acts fail, hang or lie as a test says. By the group host's name. */
+/** A host whose only resources are named namespaces. A test can make their operations fail, hang or misreport. */
 final class FakeHost implements Host {
     final Set<String> there = ConcurrentHashMap.newKeySet();
     final List<String> acts = new CopyOnWriteArrayList<>();
     /** What fails ({@code inspect one}, {@code apply one}, {@code revert one}), and how often. */
     final Map<String, Integer> failing = new ConcurrentHashMap<>();
-    /** Acts that report a time-out although they did it. */
+    /** The operations that take effect but report a timeout. */
     final Set<String> lying = ConcurrentHashMap.newKeySet();
-    /** Acts that wait until they are let go. */
+    /** The operations that block until their latch opens. */
     final Map<String, CountDownLatch> held = new ConcurrentHashMap<>();
 
     Runnable onAct = () -> {};
     Runnable onLook = () -> {};
-    /** Ends processes that really run. */
+    /** Whether to end real leftover processes. */
     boolean endsOrphans;
 
     boolean shuttingDown;

@@ -28,7 +28,7 @@ import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
-/** What each command stores, that all of it can be written and read, and that what is read adds up to what was there. */
+/** Checks that each command's events can be serialized, and that replaying them restores the state. */
 class SagaEventsTest {
     private static final ActorTestKit KIT = ActorTestKit.create(
             "saga-events",

@@ -22,7 +22,7 @@ import sfo.protocol.plan.Step;
 
 class StepRunnerTest {
     @Test
-    void whoWaitsForAResourceKeepsNobodyElseWaiting() throws Exception {
+    void aBlockedResourceDoesNotDelayOthers() throws Exception {
         FakeHost host = new FakeHost();
         CountDownLatch hangs = new CountDownLatch(1);
         host.held.put("apply one", hangs);
@@ -41,10 +41,10 @@ class StepRunnerTest {
         }
     }
 
-    /** A command of a step that hangs, and acts later: a killed agent leaves it to the next. */
+    /** A killed agent can leave a hung command behind, which would change the host later. */
     @ParameterizedTest
     @ValueSource(strings = {"settle", "revert"})
-    void whatOutlivedItsAgentIsEndedBeforeTheHostIsAskedOrTouched(String act, @TempDir Path folder) throws Exception {
+    void endsLeftoverProcessesBeforeInspectingOrReverting(String act, @TempDir Path folder) throws Exception {
         Path acted = folder.resolve("acted");
         ProcessBuilder command = new ProcessBuilder(
                 "sh", "-c", "setsid sh -c 'sleep 600; : >\"$0\"' \"$0\" & sleep 600", acted.toString());
