@@ -86,6 +86,7 @@ class RestoreIT extends AdminScenario {
         shell("a", "mv " + TANK + "/data " + TANK + "/old");
         writeLetter("a", "data");
         awaitReason("a", "SHARE-REPLACED");
+        until("an alert is raised", () -> run("a", "alert list").out().contains("demo/smb:s"));
         expect(0, "b", "share reopen demo");
         assertThat(smbReads("s")).isTrue();
         until("the grace period has ended", () -> nfsReads("n"));

@@ -26,8 +26,11 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
             ReasonCode.anyOf(ReasonCode.NOT_SERVED, ReasonCode.RESOURCE_OFFLINE, ReasonCode.WRITES_HELD);
     private static final Predicate<Reason> FAILS_CLIENTS =
             ReasonCode.anyOf(ReasonCode.NOT_SERVED, ReasonCode.DISK_ERRORS, ReasonCode.VOLUME_UNWRITABLE);
-    private static final Predicate<Reason> OWNER_FAULTS =
-            FAILS_CLIENTS.or(ReasonCode.anyOf(ReasonCode.FILE_SYSTEM_ERRORS, ReasonCode.DISK_DETACHED));
+    private static final Predicate<Reason> OWNER_FAULTS = FAILS_CLIENTS.or(ReasonCode.anyOf(
+            ReasonCode.FILE_SYSTEM_ERRORS,
+            ReasonCode.DISK_DETACHED,
+            ReasonCode.LUN_REPLACED,
+            ReasonCode.SHARE_REPLACED));
     private static final Predicate<Reason> FAULTS = OWNER_FAULTS
             .or(ReasonCode.STANDBY_FAULT::isOf)
             .and(reason -> !reason.resource().isEmpty() && !reason.resource().startsWith("unit:"))
