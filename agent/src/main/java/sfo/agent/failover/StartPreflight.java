@@ -1,6 +1,7 @@
 package sfo.agent.failover;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,6 +20,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
+import sfo.protocol.model.VolumeKind;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
@@ -46,12 +48,25 @@ public final class StartPreflight {
             StepRunner runner, GroupDefinition group, String self, boolean failing) {
         Host host = runner.host();
         return bounded(runner, self, call -> {
-            List<Reason> obstacles = failing || host.isShuttingDown(call)
-                    ? List.of()
-                    : host.startChecks().afterStop(resources(host, group, self), call);
+            List<Reason> obstacles =
+                    failing || host.isShuttingDown(call) ? List.of() : afterStop(host, group, self, call);
             return Stream.concat(host.busyMounts(group).stream(), obstacles.stream())
                     .toList();
         });
+    }
+
+    /** The giver must open its backings again, as the replica or for a rollback. */
+    private static List<Reason> afterStop(Host host, GroupDefinition group, String self, Call call)
+            throws HostException {
+        List<Reason> found = new ArrayList<>(host.startChecks().afterStop(resources(host, group, self), call));
+        for (Volume volume : group.volumes()) {
+            if (volume.kind() instanceof VolumeKind.BuiltIn) {
+                host.mirror().findings(group.name(), volume, call).stream()
+                        .filter(ReasonCode.BACKING_UNUSABLE::isOf)
+                        .forEach(found::add);
+            }
+        }
+        return found;
     }
 
     /** What would fail a change that may restart these running resources, and then its rollback too. */

@@ -20,6 +20,10 @@ class ChangedBackingIT extends AdminScenario {
         writeLetter("a", "after");
         awaitRepaired("a", "b");
 
+        shell("a", "mv " + image("a") + " " + image("a") + ".aside");
+        assertThat(expect(3, "a", "move demo").codes()).contains("BACKING-UNUSABLE");
+        shell("a", "mv " + image("a") + ".aside " + image("a"));
+
         String oneBlock = " bs=4096 count=1 status=none ";
         long block = Files.size(image("a")) / 4096 - 1;
         shell("a", "echo stray | dd conv=notrunc of=" + image("a") + oneBlock + "seek=" + block);

@@ -210,8 +210,10 @@ public final class ReadinessRules {
     /** @param alone one of its sides, with the time since when */
     private static Reason wentOn(Input in, Volume volume, MirrorState alone) {
         return ReasonCode.MIRROR_BEHIND.lossy(
-                "the local replica of volume " + volume.name() + " is out of date: the primary on " + in.from()
-                        + " has been standalone since " + since(alone),
+                "the local replica of volume " + volume.name() + " is out of date: "
+                        + (alone.sync() == Sync.OUTDATED && !alone.detail().isEmpty()
+                                ? "its state dates from " + since(alone) + "; " + alone.detail()
+                                : "the primary on " + in.from() + " has been standalone since " + since(alone)),
                 "to fail over and lose the writes since then, run: sfo failover "
                         + in.group().name() + " --accept-loss");
     }

@@ -48,6 +48,14 @@ public final class BackingFindings {
                 "unmount or detach it on " + appliance + "; to find it, run: lsblk; losetup --list");
     }
 
+    /** The storage daemon still serves the original, but could not open it again. */
+    public static Reason replaced(MirrorRecord record, String appliance, Path backing) {
+        return ReasonCode.BACKING_UNUSABLE.blocks(
+                name(record, appliance, backing) + "was removed or replaced while it is in use",
+                "put the original back; if it is gone, power " + appliance
+                        + " off while the replica is up to date, and fail over");
+    }
+
     public static Reason unprotected(MirrorRecord record, String appliance, Path backing, String why) {
         return ReasonCode.BACKING_UNPROTECTED.warns(
                 name(record, appliance, backing) + "is not protected from other programs: " + why,

@@ -331,7 +331,13 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         reservation(side, volume).finding(appliance, call).ifPresent(reasons::add);
         Optional<MirrorRecord> record = side.record();
         if (record.isPresent()) {
-            reasons.addAll(side.protection.findings(record.get(), appliance, backing(group, volume)));
+            Backing backing = backing(group, volume);
+            reasons.addAll(side.protection.findings(record.get(), appliance, backing));
+            if (record.get().role() == Role.PRIMARY
+                    && side.coreDaemon.running()
+                    && !guard(side, volume).isOpenByDaemon()) {
+                reasons.add(BackingFindings.replaced(record.get(), appliance, backing.path()));
+            }
         }
         return reasons;
     }
