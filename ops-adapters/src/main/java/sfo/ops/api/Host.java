@@ -17,11 +17,11 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Resource;
 
-/** Everything that an agent asks of its host, real or embedded. */
+/** The agent's interface to its host, which is either real or embedded. */
 public interface Host {
     List<Adapter<? extends Resource>> adapters();
 
-    /** Another one after each boot, if this host has one of its own; else the agent's is meant. */
+    /** A value that changes with each boot of this host. If empty, the agent uses its own boot identity. */
     default Optional<String> bootIdentity() {
         return Optional.empty();
     }
@@ -56,13 +56,13 @@ public interface Host {
     /** Where a volume of a group is mounted on any host. */
     Path mountPoint(String group, String volume);
 
-    /** The NICs that a group may use, with what speaks against each as a spare one. */
+    /** The NICs that a group can use, each with any reason why it cannot be a spare NIC. */
     List<Views.NicView> nics(Call call) throws HostException;
 
-    /** Without their versions. */
+    /** The plugins, without their versions. */
     List<Views.PluginView> plugins();
 
-    /** What this host lacks, of the {@link #plugins} with these names, to serve. What a kind of volume lacks its state says. */
+    /** The missing prerequisites of the selected {@link #plugins}. A volume's state reports those of its kind. */
     default List<Lack> lacks(Predicate<String> plugins) {
         return adapters().stream()
                 .filter(adapter -> plugins.test(adapter.kind().getSimpleName()))
@@ -70,7 +70,7 @@ public interface Host {
                 .toList();
     }
 
-    /** What the group needs that a kernel has but once, also with group hosts, and that is another's here. */
+    /** The kernel resources that the group needs, that all network namespaces share, and that are already in use. */
     default List<Lack> taken(GroupDefinition group, Call call) throws HostException {
         return List.of();
     }
@@ -138,26 +138,26 @@ public interface Host {
     }
 
     /**
-     * Gets a machine account for a group that is served here.
+     * Joins a group that is served here to a domain.
      *
-     * @param state the folder of its servers, on a volume
-     * @return what its operator should know
+     * @param state the directory of the group's servers, on a volume
+     * @return a message for the operator
      */
     default String join(Requests.Join join, Path state, Call call) throws HostException {
         throw new HostException("this host has no Samba server to join to domain "
                 + join.domain().realm());
     }
 
-    /** What the program behind a plugin says of its version; empty if there is none, or it says nothing. Starts it. */
+    /** Runs the plugin's program to get its version. Empty if there is no program, or it prints none. */
     default String version(Views.PluginView plugin) {
         return "";
     }
 
     /**
-     * What this host's disks have that travels with a group, or could; nothing is touched. A kind that does not answer within the
-     * call's time says so, and holds up no other.
+     * Discovers the storage that belongs to a group or could be added to one, without changing it. A kind that times
+     * out is reported as such and does not delay the others.
      *
-     * @param kinds which are asked; see {@link Views.StorageView#kind}
+     * @param kinds selects the kinds to query; see {@link Views.StorageView#kind}
      */
     default List<Views.StorageView> storage(Predicate<String> kinds, Call call) {
         return List.of();
@@ -167,29 +167,32 @@ public interface Host {
     List<String> connections(String group) throws HostException;
 
     /**
-     * Frames of the group's interfaces that have a lease pass until then, by {@link System#nanoTime()}, whatever becomes of
-     * this process. Where there is no such interface yet, it is kept for the one that is made.
+     * Renews the group's isolation lease until {@code nanos} on the clock of {@link System#nanoTime()}. The deadline
+     * applies even if this process ends, and also to an interface that is created later.
      */
     void passUntil(GroupDefinition group, long nanos, Call call) throws HostException;
 
     /**
-     * Lines of this host's own start-up settings that would also start what travels with these volumes and addresses
-     * (fstab, enabled units, network settings), each as {@code file:line: text}.
+     * The lines of the host's boot configuration (fstab, enabled units, network settings) that would also start these
+     * volumes or addresses, each as {@code file:line: text}.
      *
-     * @param pools names of ZFS pools, each with what its volume lies on here
+     * @param pools the local backing of each ZFS pool, by pool name
      */
     List<String> startedAtBoot(List<String> volumesAndAddresses, Map<String, String> pools) throws HostException;
 
     /**
-     * The numbers of Unix users and groups, of those that this host knows.
+     * The IDs of the named Unix users and groups. Unknown names are omitted.
      *
      * @param names such as {@code "user bob"} and {@code "group staff"}
      */
     Map<String, Long> accounts(Set<String> names, Call call) throws HostException;
 
-    /** {@code listener} is told the group when one of its servers ended, or a link or an offline resource changed. Called on any thread. */
+    /**
+     * Calls {@code listener} on any thread with a group's name when a server exits, or a link or offline resource
+     * changes.
+     */
     void whenServerEnds(Consumer<String> listener);
 
-    /** Ends what a command of this step left running. */
+    /** Ends the processes that the step with this tag left running. */
     int endOrphans(String tag, Call call) throws HostException;
 }

@@ -8,28 +8,28 @@ import sfo.protocol.model.AutoService;
 import sfo.protocol.model.ServiceHistory;
 
 /**
- * What auto-services do on volumes that are mounted here. Each method blocks, ends within the call's deadline, and throws
- * {@link TakenAway} if the service is none of those that {@link sfo.protocol.plan.Resource.AutoServices} lets run here, or
- * stopped being one meanwhile; then nothing of it has anything open on a volume any more.
+ * Runs the jobs of auto-services on mounted volumes. Each method blocks and meets the call's deadline. It throws {@link
+ * TakenAway} if {@link sfo.protocol.plan.Resource.AutoServices} does not allow the service here, or stops allowing it
+ * during the call. The job has then closed all its files on the volume.
  */
 public interface ServiceRuns {
     /**
-     * A file below the service's folder.
+     * A file below the service's directory.
      *
-     * @param path relative to that
-     * @param modified to the nanosecond
+     * @param path relative to that directory
+     * @param modified with nanosecond precision
      */
     record Seen(String path, long bytes, Instant modified) {}
 
     /**
-     * What became of files that were to move.
+     * The result of moving files to a tier.
      *
-     * @param moved those that are at the destination alone now
-     * @param changed those that were written to meanwhile, and stayed
+     * @param moved the number of files that now exist only at the destination
+     * @param changed the number of files that stayed because they were modified meanwhile
      */
     record Moved(int moved, long bytes, int changed) {}
 
-    /** What speaks against it on this host, such as a destination that is not there. */
+    /** Throws if the service cannot run on this host, for example because its destination is missing. */
     void check(String group, AutoService service, Call call) throws HostException;
 
     /** Throws if the destination of a sync or a tier holds another volume's data. Marks an unused one as this volume's. */
@@ -45,44 +45,54 @@ public interface ServiceRuns {
         throw new HostException("this host cannot adopt destinations");
     }
 
-    /** @throws TakenAway if it may not run here now */
+    /** @throws TakenAway if the service is not allowed to run here now */
     void needAllowed(String group, AutoService service) throws HostException;
 
-    /** What is known of its runs: {@link ServiceHistory#NONE} if it never ran. */
+    /** The recorded runs; {@link ServiceHistory#NONE} if the service never ran. */
     ServiceHistory history(String group, AutoService service, Call call) throws HostException;
 
-    /** On the service's volume, and on disk, when it returns. */
+    /** Stores the history durably on the service's volume. */
     void keep(String group, AutoService service, ServiceHistory history, Call call) throws HostException;
 
-    /** Ends what an earlier agent left running of it. */
+    /** Ends the service's processes that a previous agent left running. */
     void endLeft(String group, AutoService service, Call call) throws HostException;
 
     /** The names of all snapshots of its volume. */
     List<String> snapshots(String group, AutoService service, Call call) throws HostException;
 
-    /** A read-only one of the whole volume. */
+    /** Takes a read-only snapshot of the whole volume. */
     void snapshot(String group, AutoService service, String name, Call call) throws HostException;
 
     void removeSnapshot(String group, AutoService service, String name, Call call) throws HostException;
 
-    /** Reads all that is on its volume. What was found and mended is told; @throws HostException if there is damage */
+    /**
+     * Reads the whole volume.
+     *
+     * @return a summary of the errors that were found and repaired
+     * @throws HostException if the volume is damaged
+     */
     String scrub(String group, AutoService service, Call call) throws HostException;
 
-    /** Names of the snapshots that are whole at the destination of a sync by streams; none if nothing was ever sent there. */
+    /** The names of the complete snapshots at the destination of a sync by streams. */
     List<String> sent(String group, AutoService service, Call call) throws HostException;
 
-    /** Sends a snapshot there: what changed since one that is on both sides, or all of it where nothing is yet. */
+    /** Sends a snapshot to the destination: incrementally from the common snapshot {@code since}, or else in full. */
     void send(String group, AutoService service, String name, Optional<String> since, Call call) throws HostException;
 
     void removeSent(String group, AutoService service, String name, Call call) throws HostException;
 
-    /** By rsync: makes the destination equal; what was copied, for people. */
+    /** Updates the destination with rsync, and returns a summary for the operator. */
     String sync(String group, AutoService service, Call call) throws HostException;
 
-    /** Files that fit, at most so many; none of the product's own. Asked only of those that are old and large enough. */
+    /**
+     * Up to {@code most} matching files, excluding the agent's own. {@code fits} sees only files that are old and large
+     * enough.
+     */
     List<Seen> candidates(String group, AutoService service, Predicate<Seen> fits, int most, Call call)
             throws HostException;
 
-    /** Copies these to the destination, compares checksums there, and removes those here that are still as they were seen. */
+    /**
+     * Copies the files to the destination, verifies their checksums, and removes the originals that have not changed.
+     */
     Moved move(String group, AutoService service, List<Seen> files, Call call) throws HostException;
 }
