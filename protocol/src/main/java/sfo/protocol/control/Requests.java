@@ -31,6 +31,7 @@ public final class Requests {
      * @param override the operator's reason for overriding the liveness report, the quorum or a fence device
      * @param fence whether to power the appliance off even if it still responds
      * @param skip the resources to leave offline; see {@link sfo.protocol.model.ResourceNames}
+     * @param repair whether to check and repair the file systems before mounting them
      */
     public record Failover(
             String group,
@@ -41,7 +42,21 @@ public final class Requests {
             boolean acceptLoss,
             boolean dryRun,
             boolean fence,
-            List<String> skip) {
+            List<String> skip,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean repair) {
+        public Failover(
+                String group,
+                Optional<String> from,
+                Optional<Mac> mac,
+                Optional<String> plan,
+                Optional<String> override,
+                boolean acceptLoss,
+                boolean dryRun,
+                boolean fence,
+                List<String> skip) {
+            this(group, from, mac, plan, override, acceptLoss, dryRun, fence, skip, false);
+        }
+
         public Failover(
                 String group,
                 Optional<String> from,

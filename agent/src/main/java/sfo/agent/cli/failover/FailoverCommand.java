@@ -82,6 +82,12 @@ final class FailoverCommand extends RecoveryCommands.OnGroup {
     @Option(names = "--accept-loss", description = "Proceed even if a replica is or may be out of date.")
     boolean acceptLoss;
 
+    @Option(
+            names = "--repair",
+            description =
+                    "Check and repair the file systems before mounting them. A damaged log is discarded only with --accept-loss.")
+    boolean repair;
+
     @Option(names = "--dry-run", description = "Run the checks and show the plan without making changes.")
     boolean dryRun;
 
@@ -183,7 +189,8 @@ final class FailoverCommand extends RecoveryCommands.OnGroup {
                 acceptLoss,
                 dryRun,
                 fence,
-                skip.resolve(this, name));
+                skip.resolve(this, name),
+                repair);
         Answer answer =
                 follow("failover", name, news -> operations().failovers().failover(request, operator(), news));
         return json ? answer : withoutRepeatedReasons(answer);

@@ -62,7 +62,8 @@ public final class PlanVariants {
                 return Stream.of(step);
             }
             Step check = Planner.check(mount.group(), mount.volume(), step.after());
-            return Stream.of(check, copy(step, mount, List.of(check.id())));
+            boolean alreadyChecked = step.after().contains(check.id());
+            return alreadyChecked ? Stream.of(step) : Stream.of(check, copy(step, mount, List.of(check.id())));
         }));
     }
 

@@ -125,8 +125,9 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
             if (repairable && LogReplay.indicatesDamage(String.valueOf(e.getMessage()))) {
                 throw new HostException(
                         e.getMessage() + " If the disk works and no appliance can mount the volume, a repair is needed,"
-                                + " which may discard its latest changes: sfo resume " + resource.group()
-                                + " --accept-loss",
+                                + " which may discard its latest changes. On the active appliance, run: sfo resume "
+                                + resource.group() + " --accept-loss; if that appliance is lost, run: sfo failover "
+                                + resource.group() + " --repair --accept-loss",
                         e);
             }
             throw e;

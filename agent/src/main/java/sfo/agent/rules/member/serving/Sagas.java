@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.OperatorRequest;
@@ -43,7 +44,10 @@ public final class Sagas {
     }
 
     public Plan planFailover(GroupDefinition group, String from, Claim claim, Requests.Failover request) {
-        return plan(group, from, claim, List.of(), request.mac(), request.skip());
+        Plan plan = plan(group, from, claim, List.of(), request.mac(), request.skip());
+        return request.repair()
+                ? PlanVariants.checking(plan, notSkipped(group.volumes().stream(), request.skip()))
+                : plan;
     }
 
     /** The plan that serves this definition here, under the known claim. */
@@ -125,13 +129,17 @@ public final class Sagas {
                 .request(OperatorRequest.Resume.class)
                 .filter(OperatorRequest.Resume::acceptLoss)
                 .isPresent();
-        List<String> volumes = context.definition().volumes().stream()
-                .filter(volume -> suspect.isEmpty() ? acceptLoss : suspect.contains(volume.name()))
-                .filter(volume -> !context.journal().skipped().contains(ResourceNames.fileSystemCheck(volume)))
+        Stream<Volume> volumes = context.definition().volumes().stream()
+                .filter(volume -> suspect.isEmpty() ? acceptLoss : suspect.contains(volume.name()));
+        Plan checking = PlanVariants.checking(
+                plan, notSkipped(volumes, context.journal().skipped()));
+        return acceptLoss ? PlanVariants.discardingDamagedLogs(checking) : checking;
+    }
+
+    private static List<String> notSkipped(Stream<Volume> volumes, List<String> skipped) {
+        return volumes.filter(volume -> !skipped.contains(ResourceNames.fileSystemCheck(volume)))
                 .map(Volume::name)
                 .toList();
-        Plan checking = PlanVariants.checking(plan, volumes);
-        return acceptLoss ? PlanVariants.discardingDamagedLogs(checking) : checking;
     }
 
     private String nextId(Claim claim) {

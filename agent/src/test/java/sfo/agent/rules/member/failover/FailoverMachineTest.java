@@ -220,6 +220,36 @@ class FailoverMachineTest {
         assertThat(guarded(GROUP, OneMember.failover(), DEAD)).isFalse();
     }
 
+    @ParameterizedTest
+    @CsvSource({"false,true", "true,false", "true,true"})
+    void repairChecksEachVolumeAndDiscardsALogOnlyIfLossIsAccepted(boolean repair, boolean acceptLoss) {
+        OperatorRequest.Failover request = new OperatorRequest.Failover(
+                new Requests.Failover(
+                        "files",
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        acceptLoss,
+                        false,
+                        false,
+                        List.of(),
+                        repair),
+                OneMember.ROOT);
+        Plan plan = b().wants(request)
+                .proved(request, found(Optional.of(DEAD)))
+                .opened()
+                .order()
+                .plan();
+        assertThat(plan.steps().stream()
+                        .map(step -> step.resource())
+                        .filter(Resource.CheckedFileSystem.class::isInstance))
+                .containsExactlyElementsOf(GROUP.volumes().stream()
+                        .filter(volume -> repair)
+                        .map(volume -> new Resource.CheckedFileSystem("files", volume, acceptLoss))
+                        .toList());
+    }
+
     private static boolean guarded(GroupDefinition group, OperatorRequest.Failover request, Views.DossierView dossier) {
         return b()
                 .wants(request)
