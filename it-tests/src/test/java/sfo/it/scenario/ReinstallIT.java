@@ -2,9 +2,11 @@ package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import sfo.agent.lab.Sfo;
 import sfo.ops.api.Call;
 import sfo.testing.LongTest;
 
@@ -46,6 +48,38 @@ class ReinstallIT extends AdminScenario {
         expect(0, "a", "group replace demo b b");
         awaitMirrors("a", "b");
         until("the write completes", () -> shell("a", "ls /run").contains("written"));
+    }
+
+    @Test
+    void mirrorsFollowANewMirrorAddress() throws Exception {
+        expect(0, "a", "cdp create demo/strict --size 32M --on-link-loss block");
+        awaitMirrors("a", "b");
+        shell("b", "ip addr del 10.78.0.12/24 dev eth1; ip addr add 10.78.0.22/24 dev eth1");
+        shell(
+                "a",
+                "(echo kept >/srv/sfo/demo/strict/data/letter; sync -f /srv/sfo/demo/strict && touch /run/written) </dev/null >/dev/null 2>&1 &");
+        restartWithNewAddress("b");
+        awaitReason("a", "PEER-ADDRESS-DIFFERS");
+        awaitReason("b", "PEER-ADDRESS-DIFFERS");
+        restartWithNewAddress("a");
+        sfo.await(
+                "a",
+                "writes wait, and b responds",
+                LIMIT,
+                status -> Sfo.group(status).findValuesAsText("sync").contains("BLOCKED")
+                        && !Sfo.group(status).findValuesAsText("code").contains("MEMBER-SILENT"));
+
+        expect(0, "a", "group replace demo b b");
+
+        awaitMirrors("a", "b");
+        until("the write completes", () -> shell("a", "ls /run").contains("written"));
+    }
+
+    private void restartWithNewAddress(String appliance) throws Exception {
+        Path settings = lab.folder().resolve(appliance).resolve("sfo.conf");
+        Files.writeString(settings, Files.readString(settings).replace("10.78.0.12", "10.78.0.22"));
+        lab.killAgent(appliance);
+        lab.startAgent(appliance);
     }
 
     @Test

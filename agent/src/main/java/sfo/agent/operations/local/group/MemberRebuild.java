@@ -20,6 +20,7 @@ import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Volume;
 import sfo.protocol.model.VolumeKind;
 
@@ -110,7 +111,12 @@ final class MemberRebuild {
                         boolean lost = !ReplicaRules.unusable(List.of(volume), known.replicas())
                                         .isEmpty()
                                 || c.backing().containsKey(volume.name());
-                        if (lost
+                        // The writes may wait for a mirror address that the member no longer has.
+                        boolean waitsForMember = after.standbyOf(access.self()).equals(c.in())
+                                && known.mirrors().stream()
+                                        .anyMatch(mirror -> mirror.volume().equals(volume.name())
+                                                && mirror.sync() == MirrorState.Sync.BLOCKED);
+                        if ((lost || waitsForMember)
                                 && volume.kind() instanceof VolumeKind.BuiltIn
                                 && volume.onLinkLoss() == Volume.LinkLoss.BLOCK) {
                             part.host().mirror().distrust(c.group(), volume, Call.within(LIMIT));

@@ -353,7 +353,9 @@ public final class ReplicationMachine {
                     .filter(it -> isStandalone(it)
                             && before.stream()
                                     .anyMatch(old -> old.volume().equals(it.volume())
-                                            && (old.sync() == Sync.REPLICATING || old.has(Hold.WAITING))))
+                                            && (old.sync() == Sync.REPLICATING
+                                                    || old.sync() == Sync.BLOCKED
+                                                    || old.has(Hold.WAITING))))
                     .forEach(it -> sendToStandby(
                             it, (volume, claim) -> new MirrorMessage.WentSolo(self, group, volume, claim, it.link())));
         }
