@@ -85,7 +85,7 @@ class DomainIT extends LabStories {
         lab.powerOn("a");
         goHome();
         aliceWrites("at-home");
-        awaitMirrors("a", "b");
+        sfo.awaitDone("a", LIMIT, "move", "demo", "--dry-run");
         inside("a", "ip", "-n", "sfo-demo", "route", "add", "unreachable", CONTROLLER);
         assertThat(type("a", "move", "demo", "--dry-run", "--json").out()).contains("WOULD-GO-OFFLINE");
         inside("a", "ip", "-n", "sfo-demo", "route", "del", "unreachable", CONTROLLER);
