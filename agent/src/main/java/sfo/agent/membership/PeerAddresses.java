@@ -22,7 +22,7 @@ final class PeerAddresses {
         Map<String, Function<Introduction, Object>> keys = new LinkedHashMap<>();
         keys.put("host", it -> Cidr.literal("host", it.host()).getHostAddress());
         keys.put("port", Introduction::port);
-        keys.put("hello-port", Introduction::helloPort);
+        // The hello port is not compared, because a peer may reach it through a forwarded port.
         // A peer's entry may omit its mirror address.
         if (!listed.mirrorAddress().equals(listed.host()) || !listed.host().equals(actual.host())) {
             keys.put(
