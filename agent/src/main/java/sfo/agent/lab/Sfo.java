@@ -51,6 +51,32 @@ public final class Sfo {
         }
     }
 
+    /** Waits until {@code sfo check} finds nothing against a failover except that too few voters would remain. */
+    public void awaitReadyWithoutMajority(String standby, Duration limit) throws IOException {
+        long deadline = System.nanoTime() + limit.toNanos();
+        while (true) {
+            long asked = System.nanoTime();
+            Exec.Output check = ask(standby, "check", Lab.GROUP, "--json");
+            if (lacksOnlyMajority(Json.MAPPER.readTree(check.out()))) {
+                return;
+            }
+            if (System.nanoTime() > deadline) {
+                throw new IOException(failure(standby, check, "check"), new TimeoutException());
+            }
+            pause(asked, "sfo check");
+        }
+    }
+
+    /** Whether NO-MAJORITY is the only finding in this answer that is more than a warning. */
+    public static boolean lacksOnlyMajority(JsonNode answer) {
+        return answer.findParents("weight").stream()
+                .filter(reason -> !reason.path("weight").asText().equals("WARNS"))
+                .map(reason -> reason.path("code").asText())
+                .distinct()
+                .toList()
+                .equals(List.of("NO-MAJORITY"));
+    }
+
     private String failure(String appliance, Exec.Output output, String... words) throws IOException {
         return "on " + appliance + ", sfo " + String.join(" ", words) + " exited with " + output.exit() + ":\n"
                 + (output.out() + output.err()).strip() + "\n" + endOfLog(appliance);

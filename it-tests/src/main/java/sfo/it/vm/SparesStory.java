@@ -30,7 +30,9 @@ final class SparesStory extends EngineStory {
         lab.cutPower("a");
         until("c", "failover demo -y --reason test");
         write("c");
-        awaitReady("c", "b");
+        sfo.awaitMirrors("c", "b", LIMIT);
+        lab.sfo("c", LIMIT, List.of("backup", "now")); // It fails because a is down; the check decides.
+        sfo.awaitReadyWithoutMajority("b", LIMIT);
         done("failover");
         powerOn("a");
         until("c", "undo demo -y");

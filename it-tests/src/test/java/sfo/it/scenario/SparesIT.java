@@ -43,7 +43,7 @@ class SparesIT {
                 site.must("b", "failover demo");
                 site.awaitWrite(client);
                 site.sfo.awaitMirrors("b", "c", ServedGroup.LIMIT);
-                site.sfo.awaitDone("c", ServedGroup.LIMIT, "check", Lab.GROUP);
+                site.sfo.awaitReadyWithoutMajority("c", ServedGroup.LIMIT);
                 site.awaitWrite(client);
 
                 site.lab.cutPower("b");

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import sfo.agent.lab.Sfo;
 import sfo.it.harness.Appliance;
 import sfo.it.harness.Pair;
 import sfo.it.harness.Reply;
@@ -171,7 +172,9 @@ class ThreeIT {
         try (WireWatch watch = WireWatch.of(three)) {
             three.b.terminate();
             three.b.start();
-            three.until("b would take over", () -> standsReady(three.b));
+            three.until(
+                    "b lacks only the vote of c",
+                    () -> Sfo.lacksOnlyMajority(three.b.sfo("check", Pair.GROUP).json()));
             three.until(
                     "a hears b", () -> !three.a.sfo("check", Pair.GROUP).out().contains("b is not responding"));
             three.a.terminate();
