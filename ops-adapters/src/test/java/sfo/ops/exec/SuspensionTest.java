@@ -122,7 +122,7 @@ class SuspensionTest {
     void nextAgentResumesWhenAgentAndGuardAreKilled() throws Exception {
         Process agent = suspendingAgent();
         ProcessHandle guard = agent.children().findFirst().orElseThrow();
-        new Exec().need(Call.within(LIMIT), "kill", "-STOP", String.valueOf(guard.pid()));
+        new Exec().need(Call.within(LIMIT), "sh", "-c", "kill -STOP " + guard.pid());
         agent.destroyForcibly().waitFor();
         guard.destroyForcibly();
         assertThat(exists("suspended")).isTrue();
