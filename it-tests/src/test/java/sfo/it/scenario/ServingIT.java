@@ -113,7 +113,7 @@ class ServingIT extends PairStories {
                 List.of("failover", Pair.GROUP, "--all"),
                 List.of("failover", Pair.GROUP, "--mac", "01:00:5e:00:00:01"),
                 List.of("fail-over", Pair.GROUP),
-                List.of("undo", Pair.GROUP, "--force"),
+                List.of("undo", Pair.GROUP, "--quickly"),
                 List.of("share", "create", Pair.GROUP, "x", "--nfs", "--volume", "nowhere"),
                 List.of("backup", "show", "a", "first"))) {
             Reply reply = pair.b.sfo(words.toArray(String[]::new));
