@@ -6,6 +6,7 @@ import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -75,13 +76,22 @@ final class StatusMonitor {
                     }
                 }
             }
-            Path file = current.resolve("state");
-            Durable.write(file, next(Files.exists(file) ? Files.readAllBytes(file) : new byte[0]));
-            for (Path changed : List.of(previous, directory, directory.resolveSibling(""))) {
+            raiseState(current.resolve("state"));
+            for (Path changed : List.of(previous, current, directory, directory.resolveSibling(""))) {
                 Durable.sync(changed);
             }
         } catch (IOException e) {
             throw new HostException("cannot prepare the NFSv3 lock records in " + directory + ": " + e, e);
+        }
+    }
+
+    /** Overwrites the number in place, because a new file could not be created on a full volume. */
+    private static void raiseState(Path file) throws IOException {
+        byte[] stored = Files.exists(file) ? Files.readAllBytes(file) : new byte[0];
+        if (stored.length == Integer.BYTES) {
+            Files.write(file, next(stored), StandardOpenOption.WRITE, StandardOpenOption.SYNC);
+        } else {
+            Durable.write(file, next(stored));
         }
     }
 

@@ -54,4 +54,16 @@ class NfsLocksTest {
         assertThat(directory.resolve("current/sm")).isEmptyDirectory();
         assertThat(directory.resolve("current/state")).hasBinaryContent(new byte[] {7, 0, 0, 0});
     }
+
+    @Test
+    void aRestartNeedsNoNewFileOnTheVolume(@TempDir Path fullVolume) throws Exception {
+        Path monitor = fullVolume.resolve("statd");
+        StatusMonitor.beginRecovery(monitor);
+        Path sameFile = Files.createLink(fullVolume.resolve("link"), monitor.resolve("current/state"));
+        byte[] before = Files.readAllBytes(sameFile);
+
+        StatusMonitor.beginRecovery(monitor);
+
+        assertThat(Files.readAllBytes(sameFile)).hasSameSizeAs(before).isNotEqualTo(before);
+    }
 }
