@@ -83,6 +83,7 @@ class RestoreIT extends AdminScenario {
 
     @Test
     void servesAReplacedShareDirectory() throws Exception {
+        expect(0, "a", "alert set --webhook http://127.0.0.1:9/"); // Monitoring needs a channel.
         shell("a", "mv " + TANK + "/data " + TANK + "/old");
         writeLetter("a", "data");
         awaitReason("a", "SHARE-REPLACED");
