@@ -299,8 +299,20 @@ public final class ReplicationMachine {
                     new MirrorMessage.Begun(self, group, begin.request().target(), refusal));
         } else if (!error.isEmpty()) {
             obstacle(task.volume().name(), "operation \"" + task.name() + "\" failed: " + error);
+            if (task instanceof MirrorTask.Connect
+                    && task.volume().onLinkLoss() == Volume.LinkLoss.BLOCK
+                    && isActive()) {
+                // A replica that has missed the end of its link keeps offering that link.
+                mirrors().stream()
+                        .filter(it -> it.volume().equals(task.volume().name()) && isStandalone(it))
+                        .forEach(this::sendWentSolo);
+            }
         }
         read();
+    }
+
+    private void sendWentSolo(MirrorState mirror) {
+        sendToStandby(mirror, (volume, claim) -> new MirrorMessage.WentSolo(self, group, volume, claim, mirror.link()));
     }
 
     private static String key(MirrorTask task) {
@@ -356,8 +368,7 @@ public final class ReplicationMachine {
                                             && (old.sync() == Sync.REPLICATING
                                                     || old.sync() == Sync.BLOCKED
                                                     || old.has(Hold.WAITING))))
-                    .forEach(it -> sendToStandby(
-                            it, (volume, claim) -> new MirrorMessage.WentSolo(self, group, volume, claim, it.link())));
+                    .forEach(this::sendWentSolo);
         }
         advance();
         endRead();

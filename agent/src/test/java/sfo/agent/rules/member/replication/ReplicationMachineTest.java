@@ -198,4 +198,22 @@ class ReplicationMachineTest {
                         .tasks())
                 .containsExactly(new MirrorTask.Confirm(TANK, CLAIM, "link"));
     }
+
+    @Test
+    void tellsAReplicaThatStillOffersTheEndedLinkOfABlockingVolume() {
+        Volume blocking = new Volume(
+                TANK.name(),
+                TANK.bytes(),
+                TANK.fileSystem(),
+                TANK.mode(),
+                Volume.LinkLoss.BLOCK,
+                TANK.port(),
+                TANK.backing());
+        var connect = new MirrorTask.Connect(blocking, new MirrorMessage.TargetOpened("b", "files", CLAIM, TARGET));
+        Agent a = new Agent("a", Role.PRIMARY, Sync.SOLO);
+
+        assertThat(a.on(new MirrorInput.TaskEnded(connect, "")).sent()).isEmpty();
+        assertThat(a.on(new MirrorInput.TaskEnded(connect, "refused")).sent())
+                .containsExactly(new MirrorMessage.WentSolo("a", "files", TANK, CLAIM, "link"));
+    }
 }
