@@ -27,6 +27,7 @@ final class DrbdDataStory extends EngineStory {
         convert();
         keepData();
         copyAndRepair();
+        changeWhileDown();
         replaceServedDisk();
         interruptResync();
         return recordsReport();
@@ -88,6 +89,26 @@ final class DrbdDataStory extends EngineStory {
         Hands.expect(lab.must("b", block), lab.must("a", block));
         awaitReady("a", "b");
         done("scrub");
+    }
+
+    /** A write between the boot and the agent's start, which DRBD does not track. */
+    private void changeWhileDown() throws IOException {
+        String block = "dd if=/dev/mapper/disk0 bs=1M skip=52 count=1 iflag=direct status=none | sha256sum";
+        must("a", "cdp disable tank -y");
+        lab.cutPower("b");
+        powerOn("b", "dd if=/dev/urandom of=/dev/mapper/disk0 bs=1M seek=52 count=1 oflag=direct status=none");
+        sfo.await(
+                "b",
+                "the replica is outdated",
+                LIMIT,
+                status -> Sfo.group(status).findValuesAsText("sync").contains("OUTDATED"));
+        refused("b", "check demo", ReasonCode.BACKING_CHANGED);
+        Hands.expect(lab.must("b", "mount -t ext4 -o ro /dev/mapper/disk0 /mnt 2>&1 || true"), "busy");
+        sfo.await("a", "both agents are up", LIMIT, Sfo::allUp);
+        must("a", "cdp enable tank");
+        awaitReady("a", "b");
+        Hands.expect(lab.must("b", block), lab.must("a", block));
+        done("changed while down");
     }
 
     private void replaceServedDisk() throws IOException {

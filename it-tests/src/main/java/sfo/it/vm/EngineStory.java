@@ -42,7 +42,7 @@ abstract class EngineStory extends VmStory {
     final void createGroup(String options) throws IOException {
         lab.boot(members());
         for (String member : members()) {
-            start(member);
+            start(member, "true");
         }
         StringBuilder create = new StringBuilder(
                 "group create demo --home a --address " + Lab.ADDRESS + "/24 --gateway 10.77.0.254 -y");
@@ -64,11 +64,16 @@ abstract class EngineStory extends VmStory {
     }
 
     final void powerOn(String member) throws IOException {
-        lab.boot(List.of(member));
-        start(member);
+        powerOn(member, "true");
     }
 
-    private void start(String member) throws IOException {
+    /** @param beforeAgent a script to run between the boot and the agent's start */
+    final void powerOn(String member, String beforeAgent) throws IOException {
+        lab.boot(List.of(member));
+        start(member, beforeAgent);
+    }
+
+    private void start(String member, String beforeAgent) throws IOException {
         StringBuilder script =
                 new StringBuilder("echo 'include \"drbd.d/*.res\";' >>/etc/drbd.conf; modprobe dm-mod\n");
         long sector = 0;
@@ -79,7 +84,7 @@ abstract class EngineStory extends VmStory {
             sector += sectors;
         }
         // The resource r0 names the whole disk, which is in use.
-        lab.must(member, script + "dmsetup mknodes; sed -i s,/dev/ubdb,/dev/loop7, /etc/drbd.conf");
+        lab.must(member, script + "dmsetup mknodes; sed -i s,/dev/ubdb,/dev/loop7, /etc/drbd.conf; " + beforeAgent);
         lab.startAgent(member);
     }
 

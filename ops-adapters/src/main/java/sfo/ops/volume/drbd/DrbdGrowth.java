@@ -22,6 +22,14 @@ public record DrbdGrowth(DrbdMirror mirror, Exec exec) implements DeviceGrowth {
     public void check(String group, Volume volume, Call call) throws HostException {
         if (volume.managedDrbd().isPresent()) {
             mirror.provisioning().requireCapacity(volume);
+            if (mirror.side(group, volume.name())
+                    .reported
+                    .filter(DrbdStatus::isVerifying)
+                    .isPresent()) {
+                throw new HostException("DRBD cannot grow volume " + volume.name()
+                        + " while it verifies the disks; for the progress, run: drbdadm status "
+                        + DrbdVolume.resource(volume));
+            }
             return;
         }
         Path disk = Path.of(DrbdVolume.admin(exec, volume, call, "sh-ll-dev"));

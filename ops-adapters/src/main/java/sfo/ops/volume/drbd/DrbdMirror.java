@@ -334,7 +334,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         return side.backing(volume).isPresent()
                 && (side.older(volume).dropIfShortOfSpace(Call.within(LOOK))
                         || side.reported
-                                .filter(now -> side.link.isUninvited(volume, now))
+                                .filter(now -> side.link.isUninvited(volume, now) || side.protection.isDue(now))
                                 .isPresent());
     }
 
@@ -347,6 +347,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 return Unrecorded.state(group, volume);
             }
             try {
+                side.protection.claimIfDown(record.get().volume(), call);
                 return SplitBrainCopy.listed(new DrbdObserver(side).examine(call), data.resolve(group));
             } catch (HostException e) {
                 side.onInspectionFailed();

@@ -64,7 +64,9 @@ record DrbdObserver(DrbdVolume side) {
         if (uninvited) {
             side.hangUp(volume, now, call);
         }
-        return side.hold.follow(volume, now, call) || uninvited;
+        boolean armed = side.hold.follow(volume, now, call);
+        boolean verifies = side.protection.follow(volume, now, call);
+        return armed || verifies || uninvited;
     }
 
     /** A disk that has failed may be unable to store that it is behind, and look current after a reboot. */
@@ -145,6 +147,6 @@ record DrbdObserver(DrbdVolume side) {
         boolean differs = !side.verifying
                 && now.filter(status -> status.isEqual() && !status.isVerifying() && status.outOfSync() > 0)
                         .isPresent();
-        return side.hold.describe(state, now, differs);
+        return side.hold.describe(side.protection.describe(record, state), now, differs);
     }
 }

@@ -313,6 +313,7 @@ final class DrbdProvisioning implements DrbdProvider {
                         "--",
                         backing(side.file.need().volume()).path().toString());
             }
+            side.protection.forget();
             removeFormer(side, volume, call);
         }
         files.forgetSecret(side.file.group, volume);

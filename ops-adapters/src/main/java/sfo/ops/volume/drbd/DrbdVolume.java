@@ -40,6 +40,7 @@ final class DrbdVolume {
     private final Optional<DrbdFiles> files;
     final RecordFile file;
     final DrbdDisk disk;
+    final DrbdProtection protection;
     final DrbdHold hold = new DrbdHold(this);
     final DrbdLink link = new DrbdLink(this);
     final MarkerFile detached;
@@ -77,6 +78,7 @@ final class DrbdVolume {
         this.file = file;
         this.disk = new DrbdDisk(exec, identity, file.group, this::backing);
         errors = new DiskErrors(exec, file.sibling("disk-errors"));
+        protection = new DrbdProtection(exec, this);
         detached = new MarkerFile(file.sibling("detached"), "The replica has writes that this disk lacks.");
         discardable =
                 new MarkerFile(file.sibling("discardable"), "No client knows of the writes that only this disk has.");
@@ -180,6 +182,7 @@ final class DrbdVolume {
     List<Reason> findings(Volume volume, Call call) {
         List<Reason> reasons = new ArrayList<>();
         try {
+            protection.finding(volume).ifPresent(reasons::add);
             reasons.addAll(DrbdFindings.of(file.group, volume, configured(volume, call)));
             Optional<DrbdStatus> now = status(volume, call);
             if (now.isPresent()) {
@@ -279,8 +282,10 @@ final class DrbdVolume {
         }
         hold.onDown();
         publish(volume);
+        protection.beforeNewMetadata();
         admin(volume, call, "create-md", "--force");
         errors.forget();
+        protection.onNewMetadata();
         detached.clear();
         discardable.clear();
         if (consistent) {
@@ -302,6 +307,7 @@ final class DrbdVolume {
         }
         Optional<DrbdStatus> now = status(volume, call);
         if (now.isEmpty()) {
+            protection.whileDown(volume, call);
             if (backing(volume).isPresent() && older(volume).isRestoring()) {
                 older(volume).restore(call);
             }

@@ -29,12 +29,14 @@ public final class BackingFindings {
         if (record.claim().appliance().equals(appliance)) {
             return ReasonCode.BACKING_CHANGED.warns(
                     text,
-                    record.sync() == Sync.REPLICATING && record.ofThisBoot()
+                    record.sync() == Sync.REPLICATING
+                                    && record.ofThisBoot()
+                                    && record.volume().drbd().isEmpty()
                             ? "to discard the change, run: sfo move " + group
                                     + "; to copy it to the replica, on " + appliance + " run: sfo cdp resync " + group
                                     + "/"
                                     + record.volume().name()
-                            : "once the mirror is connected, run: sfo check " + group);
+                            : "wait until the copies have been compared; see: sfo cdp show " + group);
         }
         return ReasonCode.BACKING_CHANGED.lossy(
                 text + ", so the replica may be damaged",

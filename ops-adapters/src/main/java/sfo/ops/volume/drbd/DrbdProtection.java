@@ -1,0 +1,154 @@
+package sfo.ops.volume.drbd;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.guard.BackingFindings;
+import sfo.ops.volume.guard.ChangeDetector;
+import sfo.ops.volume.guard.Trust;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Volume;
+
+/**
+ * Covers the time for which a managed resource was down, because DRBD tracks only its own writes. Such a disk is verified
+ * online once it is mirrored again. The primary then reconnects to copy any difference, as after a scrub. Call with the
+ * monitor of the {@link DrbdVolume} held.
+ */
+final class DrbdProtection {
+    private static final Logger LOG = LoggerFactory.getLogger(DrbdProtection.class);
+    private static final Duration RETRY = Duration.ofSeconds(10);
+
+    private enum Phase {
+        WAITING,
+        VERIFYING,
+        REPAIRING
+    }
+
+    private final DrbdVolume side;
+    private final ChangeDetector changes;
+    private Phase phase = Phase.WAITING;
+    private boolean newMetadata;
+    private long retryAt = System.nanoTime();
+
+    DrbdProtection(Exec exec, DrbdVolume side) {
+        this.side = side;
+        changes = new ChangeDetector(exec, side.file, side.folder());
+    }
+
+    /** After a boot, the resource stays down until a primary asks for the replica. */
+    void claimIfDown(Volume volume, Call call) {
+        try {
+            if (side.backing(volume).isPresent()
+                    && side.reported.isEmpty()
+                    && side.status(volume, call).isEmpty()) {
+                whileDown(volume, call);
+            }
+        } catch (HostException e) {
+            LOG.warn("Cannot lock the disk of {}/{}: {}", side.file.group, volume.name(), e.getMessage());
+        }
+    }
+
+    /** Has the layer claim the disk of a resource that is down, and looks for writes since the boot. */
+    void whileDown(Volume volume, Call call) throws HostException {
+        Optional<Path> disk = side.backing(volume);
+        if (disk.isEmpty()
+                || newMetadata
+                || side.uninitialized.isSet()
+                || side.file
+                        .record()
+                        .filter(record -> record.sync() != Sync.NEW)
+                        .isEmpty()) {
+            return;
+        }
+        side.disk.requireSame(volume, call);
+        phase = Phase.WAITING;
+        try {
+            side.addLayer(volume, call);
+        } finally {
+            changes.inspect(disk.get(), call); // A mounted disk refuses the layer.
+        }
+        changes.unseal();
+    }
+
+    void beforeNewMetadata() throws HostException {
+        changes.unseal();
+    }
+
+    /** New metadata leads to a full copy, so the disk needs no verification when it is next attached. */
+    void onNewMetadata() throws HostException {
+        changes.reset();
+        phase = Phase.WAITING;
+        newMetadata = true;
+    }
+
+    void forget() throws HostException {
+        changes.forget();
+        phase = Phase.WAITING;
+    }
+
+    /** Starts and follows the verification. Returns whether it has started one, so that {@code now} is outdated. */
+    boolean follow(Volume volume, DrbdStatus now, Call call) throws HostException {
+        newMetadata = false;
+        changes.unseal();
+        if (changes.trust() == Trust.UNCHANGED) {
+            return false;
+        }
+        if (!now.isEqual()) {
+            phase = phase == Phase.VERIFYING ? Phase.WAITING : phase;
+        } else if (now.isVerifying()) {
+            phase = Phase.VERIFYING;
+        } else if (phase == Phase.WAITING) {
+            return isDue(now) && start(volume, call);
+        } else if (now.outOfSync() > 0) {
+            phase = Phase.REPAIRING;
+        } else {
+            changes.reset();
+            phase = Phase.WAITING;
+        }
+        return false;
+    }
+
+    boolean isDue(DrbdStatus now) {
+        return phase == Phase.WAITING
+                && now.isEqual()
+                && (now.isPrimary() || now.hasEveryWrite())
+                && System.nanoTime() - retryAt >= 0
+                && changes.trust() != Trust.UNCHANGED;
+    }
+
+    private boolean start(Volume volume, Call call) {
+        side.mayHaveVerified = true;
+        try {
+            side.admin(volume, call, "--", "--verify-alg=sha256", "net-options");
+            side.admin(volume, call, "--", "--start=0", "verify");
+            phase = Phase.VERIFYING;
+            LOG.info("Verifying {}/{}, because its DRBD resource has been down", side.file.group, volume.name());
+            return true;
+        } catch (HostException e) {
+            retryAt = System.nanoTime() + RETRY.toNanos();
+            LOG.warn("Cannot start verifying {}/{}: {}", side.file.group, volume.name(), e.getMessage());
+            return false;
+        }
+    }
+
+    MirrorState describe(MirrorRecord record, MirrorState state) {
+        MirrorState described = changes.trust() == Trust.CHANGED ? BackingFindings.changed(record, state) : state;
+        return phase == Phase.VERIFYING ? described.explainedToo("verifying the disk") : described;
+    }
+
+    Optional<Reason> finding(Volume volume) throws HostException {
+        Optional<Path> disk = side.backing(volume);
+        return disk.isPresent() && changes.trust() == Trust.CHANGED
+                ? Optional.of(
+                        BackingFindings.changed(side.file.need(), side.files().self(), disk.get()))
+                : Optional.empty();
+    }
+}
