@@ -16,6 +16,17 @@ final class DrbdDataStory extends EngineStory {
             chmod 755 /usr/sbin/dmsetup
             """;
 
+    /** dmsetup is killed once, with its parent, right after it has suspended the layer. */
+    private static final String KILLED_WHILE_SUSPENDED = """
+            mv /usr/sbin/dmsetup /usr/sbin/dmsetup.real
+            cat >/usr/sbin/dmsetup <<'EOF'
+            #!/bin/sh
+            dmsetup.real "$@" || exit
+            case " $* " in *" suspend "*) mv /usr/sbin/dmsetup.real /usr/sbin/dmsetup; kill -9 $PPID $$ ;; esac
+            EOF
+            chmod 755 /usr/sbin/dmsetup
+            """;
+
     DrbdDataStory(VmLab lab) {
         super(lab, Scenario.drbd_data, 64, 64, 40);
     }
@@ -82,6 +93,10 @@ final class DrbdDataStory extends EngineStory {
                 "a",
                 "image=$(ls " + lab.folder().resolve("a/data/drbd/demo") + "/demo.tank@*)\n"
                         + "e2fsck -fn $image; debugfs -R 'cat file' $image | grep -q kept");
+        lab.must("a", KILLED_WHILE_SUSPENDED);
+        lab.sfo("a", LIMIT, List.of("auto", "run", "demo", "snap"));
+        lab.must("a", "test ! -e /usr/sbin/dmsetup.real");
+        write("a");
         done("snapshot");
         String block = "dd if=/dev/mapper/disk0 bs=1M skip=50 count=1 iflag=direct status=none | sha256sum";
         lab.must("b", "dd if=/dev/urandom of=/dev/mapper/disk0 bs=1M seek=50 count=1 oflag=direct status=none");
