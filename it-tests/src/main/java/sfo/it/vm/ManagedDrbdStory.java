@@ -79,6 +79,7 @@ final class ManagedDrbdStory extends VmStory {
             sfo.awaitDone("a", LIMIT, "group", "replace", Lab.GROUP, "b", "b", "--wipe", "-y");
             sfo.awaitMirrors("a", "b", LIMIT);
             done("rebuilt");
+            renumberStandby();
             sfo.awaitDone("a", LIMIT, "move", Lab.GROUP);
             goOn("b");
             lab.must("b", "test $(df -m --output=size /srv/sfo/demo/tank | tail -n 1) -gt 45");
@@ -91,6 +92,20 @@ final class ManagedDrbdStory extends VmStory {
         failCreation(lab, "b", "/dev/ubdb");
         Hands.expect(lab.must("a", "drbdadm sh-resources"), "other");
         return report;
+    }
+
+    /** Both kernels still have the former address when the agents restart. */
+    private void renumberStandby() throws IOException {
+        lab.must("b", "ip addr del 10.78.0.12/24 dev eth1; ip addr add 10.78.0.22/24 dev eth1");
+        lab.configure("10.78.0.12", "10.78.0.22", Lab.APPLIANCES);
+        for (String appliance : Lab.APPLIANCES) {
+            // The guest has cached the host's file.
+            lab.must(appliance, "kill -9 $(pidof java); echo 3 >/proc/sys/vm/drop_caches");
+            lab.startAgent(appliance);
+        }
+        sfo.awaitMirrors("a", "b", LIMIT);
+        Hands.expect(lab.must("a", "drbdsetup show " + RESOURCE + " | grep address"), "10.78.0.22");
+        done("renumbered");
     }
 
     /** The creation fails at its last step, and leaves both devices empty. */

@@ -1,6 +1,7 @@
 package sfo.ops.volume.drbd;
 
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -22,6 +23,8 @@ final class DrbdLink {
     private Optional<Claim> invitedBy = Optional.empty();
 
     private long invitedAt;
+    /** The members' mirror addresses when the kernel's connection was last compared with them. */
+    private Map<String, String> addresses = Map.of();
 
     DrbdLink(DrbdVolume side) {
         this.side = side;
@@ -47,6 +50,29 @@ final class DrbdLink {
             }
         }
         peer = Optional.of(member);
+    }
+
+    /**
+     * Redirects a resource that is still trying to connect by a former mirror address. A working connection is left alone.
+     * Returns whether the connection was changed.
+     */
+    boolean followAddresses(Volume volume, DrbdStatus now, Call call) throws HostException {
+        Map<String, String> current = side.files().addresses().get();
+        // Adjusting would attach a failed disk, unchecked.
+        if (current.equals(addresses) || now.isDetached() || !now.connection().equals("Connecting")) {
+            return false;
+        }
+        side.publish(volume);
+        String pending = side.admin(volume, call, "--dry-run", "adjust");
+        // DRBD 8.4 names a connection by its addresses. DRBD 9 has paths, and cannot change its node IDs online.
+        boolean moved = DrbdFiles.isVersion9()
+                ? pending.contains(" new-path ") && !pending.contains(" new-peer ")
+                : pending.contains(" disconnect ");
+        if (moved) {
+            side.admin(volume, call, "adjust");
+        }
+        addresses = current;
+        return moved;
     }
 
     void onInvited(Claim claim) {

@@ -65,8 +65,20 @@ record DrbdObserver(DrbdVolume side) {
             side.hangUp(volume, now, call);
         }
         boolean armed = side.hold.follow(volume, now, call);
+        // In this order, the resource file states the kernel's write hold before the connection is adjusted to it.
+        boolean moved = !uninvited && followAddresses(volume, now, call);
         boolean verifies = side.protection.follow(volume, now, call);
-        return armed || verifies || uninvited;
+        return armed || moved || verifies || uninvited;
+    }
+
+    /** A failure must not make the replica look failed, which would block a failover. The next probe tries again. */
+    private boolean followAddresses(Volume volume, DrbdStatus now, Call call) {
+        try {
+            return side.link.followAddresses(volume, now, call);
+        } catch (HostException e) {
+            LOG.warn("Cannot update the addresses of {}: {}", DrbdVolume.resource(volume), e.getMessage());
+            return true;
+        }
     }
 
     /** A disk that has failed may be unable to store that it is behind, and look current after a reboot. */
