@@ -105,6 +105,8 @@ final class ManagedDrbdStory extends VmStory {
         }
         sfo.awaitMirrors("a", "b", LIMIT);
         Hands.expect(lab.must("a", "drbdsetup show " + RESOURCE + " | grep address"), "10.78.0.22");
+        // The hand-written resource still names the former address.
+        lab.must("b", "ip addr add 10.78.0.12/24 dev eth1");
         done("renumbered");
     }
 
