@@ -14,39 +14,40 @@ import java.util.stream.Collectors;
  * @param home the appliance's directory
  * @param run the directory for files that do not survive a reboot, as the agent sees it
  */
-record AgentFiles(String appliance, Path home, Path run) {
+public record AgentFiles(String appliance, Path home, Path run) {
     /** How an agent is reached, and on which address it mirrors. */
-    record At(String host, int port, int helloPort, String mirrorAddress) {}
+    public record At(String host, int port, int helloPort, String mirrorAddress) {}
 
-    Path settings() {
+    public Path settings() {
         return home.resolve("sfo.conf");
     }
 
-    Path log() {
+    public Path log() {
         return home.resolve("agent.log");
     }
 
-    Path temporary() {
+    public Path temporary() {
         return home.resolve("tmp");
     }
 
-    Path socket() {
+    public Path socket() {
         return run.resolve("control.sock");
     }
 
     /** Adds an HTTP listener to the settings file. */
-    void enableHttp(String host) throws IOException {
+    public void enableHttp(String host) throws IOException {
         String line = "sfo.http.listen = \"" + host + ":" + WebLab.HTTP_PORT + "\"\n";
         Files.writeString(settings(), line, StandardOpenOption.APPEND);
     }
 
     /** @param world the embedded adapters' folder, if they are to be used */
-    void write(At self, String peer, At other, Path keys, Optional<Path> world) throws IOException {
+    public void write(At self, String peer, At other, Path keys, Optional<Path> world) throws IOException {
         write(self, Map.of(peer, other), "", keys, world);
     }
 
     /** @param witness which of all only votes; empty if none does */
-    void write(At self, Map<String, At> peers, String witness, Path keys, Optional<Path> world) throws IOException {
+    public void write(At self, Map<String, At> peers, String witness, Path keys, Optional<Path> world)
+            throws IOException {
         Files.createDirectories(temporary());
         String others = peers.entrySet().stream()
                 .map(peer -> {
@@ -78,7 +79,6 @@ record AgentFiles(String appliance, Path home, Path run) {
                   mirror-address = "%s"
                   kernel-nbd = false
                   %s
-                  backups { every = 1m, keep = 20, verify-every = 1h }
                 }
                 """.formatted(
                         appliance,

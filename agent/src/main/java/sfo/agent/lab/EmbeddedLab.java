@@ -15,7 +15,6 @@ import java.util.concurrent.TimeUnit;
 import sfo.agent.tls.Keys;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.embedded.EmbeddedClient;
 import sfo.ops.embedded.World;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.Cidr;
@@ -85,7 +84,7 @@ public final class EmbeddedLab implements WebLab {
 
     @Override
     public Workload writer(Duration pace) {
-        return new EmbeddedHandle("NFS, file open since before", Share.Protocol.NFS, "n", pace);
+        return new EmbeddedWriter(world, "NFS, file open since before", Share.Protocol.NFS, "n", "records-n", pace);
     }
 
     private AgentFiles files(String appliance) {
@@ -179,41 +178,8 @@ public final class EmbeddedLab implements WebLab {
     public List<Workload> clients() {
         return List.of(
                 writer(RecordWriter.PACE),
-                new EmbeddedHandle("SMB, file open since before", Share.Protocol.SMB, "s", RecordWriter.PACE));
-    }
-
-    private final class EmbeddedHandle extends RecordWriter {
-        private final EmbeddedClient.Handle handle;
-
-        EmbeddedHandle(String name, Share.Protocol protocol, String share, Duration pace) {
-            super(name, pace);
-            this.handle = new EmbeddedClient(world).open(ADDRESS, protocol, share, "records-" + share);
-        }
-
-        @Override
-        void open() {
-            // the handle asks who answers at each read and write
-        }
-
-        @Override
-        void write(long offset, byte[] record) throws IOException {
-            handle.write(offset, record);
-        }
-
-        @Override
-        byte[] read(long offset, int length) throws IOException {
-            return handle.read(offset, length);
-        }
-
-        @Override
-        byte[] readAll() throws IOException {
-            return handle.readAll();
-        }
-
-        @Override
-        public void close() {
-            stop();
-        }
+                new EmbeddedWriter(
+                        world, "SMB, file open since before", Share.Protocol.SMB, "s", "records-s", RecordWriter.PACE));
     }
 
     @Override

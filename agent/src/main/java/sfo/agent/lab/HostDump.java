@@ -57,7 +57,7 @@ public final class HostDump {
      *
      * @param home the appliance's folder: loop devices are the machine's, and only those on files in it are its own
      */
-    static NavigableMap<String, NavigableSet<String>> of(Sandbox host, Path home) throws IOException {
+    public static NavigableMap<String, NavigableSet<String>> of(Sandbox host, Path home) throws IOException {
         NavigableMap<String, NavigableSet<String>> dump = new TreeMap<>();
         List<String> namespaces = new ArrayList<>();
         namespaces.add("");
@@ -176,7 +176,7 @@ public final class HostDump {
     }
 
     /** Of an embedded appliance: its files, but for the content of volumes. */
-    static NavigableMap<String, NavigableSet<String>> ofFolder(Path root) throws IOException {
+    public static NavigableMap<String, NavigableSet<String>> ofFolder(Path root) throws IOException {
         NavigableMap<String, NavigableSet<String>> dump = new TreeMap<>();
         List<Path> all;
         try (Stream<Path> walk = Files.walk(root)) {

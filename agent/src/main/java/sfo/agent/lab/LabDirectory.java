@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * A lab's uniquely named directory. It records its owner and the lab's processes, each with its start time, so that the
  * leftovers of a killed lab, and nothing else, can be found and removed.
  */
-final class LabDirectory implements AutoCloseable {
+public final class LabDirectory implements AutoCloseable {
     private static final String PREFIX = "sfo-lab-";
     private static final String OWNER = "owner";
     private static final String PROCESSES = "processes";
@@ -33,7 +33,7 @@ final class LabDirectory implements AutoCloseable {
     }
 
     /** Removes what dead labs left, and makes a new folder; {@code keep} leaves it there when the lab is closed. */
-    static LabDirectory make(boolean keep) throws IOException {
+    public static LabDirectory make(boolean keep) throws IOException {
         Path parent = Path.of(System.getProperty("java.io.tmpdir", "/tmp")).toRealPath();
         removeStale(parent);
         LabDirectory folder = new LabDirectory(Files.createTempDirectory(parent, PREFIX), keep);
@@ -41,16 +41,16 @@ final class LabDirectory implements AutoCloseable {
         return folder;
     }
 
-    Path path() {
+    public Path path() {
         return path;
     }
 
-    Path resolve(String name) {
+    public Path resolve(String name) {
         return path.resolve(name);
     }
 
     /** From now on this process is ended with the lab. */
-    void owns(ProcessHandle process) throws IOException {
+    public void owns(ProcessHandle process) throws IOException {
         Files.writeString(
                 path.resolve(PROCESSES),
                 identity(process) + "\n",

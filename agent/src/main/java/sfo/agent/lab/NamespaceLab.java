@@ -122,7 +122,7 @@ public final class NamespaceLab implements WebLab {
         return new AgentFiles.At("10.77.0." + number, 7800, 7801, "10.78.0." + number);
     }
 
-    private AgentFiles files(String appliance) {
+    public AgentFiles files(String appliance) {
         if (!all.contains(appliance)) {
             throw new IllegalArgumentException("appliance \"" + appliance + "\": expected one of " + all);
         }
@@ -395,7 +395,7 @@ public final class NamespaceLab implements WebLab {
         return sandbox(appliance).inside(argv);
     }
 
-    private Sandbox sandbox(String appliance) {
+    public synchronized Sandbox sandbox(String appliance) {
         files(appliance);
         @Nullable Sandbox sandbox = appliances.get(appliance);
         if (sandbox == null) {

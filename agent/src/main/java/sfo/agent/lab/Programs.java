@@ -12,9 +12,9 @@ import java.util.stream.Collectors;
 
 /** Runs the product's own programs with the same JVM and class path as this process. */
 public final class Programs {
-    static final String AGENT = "sfo.agent.boot.Main";
-    static final String TETHERED_AGENT = "sfo.agent.demo.Tethered";
-    static final String CLIENT = "sfo.protocol.control.Client";
+    public static final String AGENT = "sfo.agent.boot.Main";
+    public static final String TETHERED_AGENT = "sfo.agent.demo.Tethered";
+    public static final String CLIENT = "sfo.protocol.control.Client";
 
     /** In the launcher's order. */
     private static final List<String> MODULES = List.of("agent", "protocol", "config", "ops-adapters");
@@ -26,7 +26,7 @@ public final class Programs {
     }
 
     /** Writes the options that all of them share into a file of that folder, so that command lines stay short. */
-    static Programs in(Path folder) throws IOException {
+    public static Programs in(Path folder) throws IOException {
         Path file = folder.resolve("java-options");
         Files.write(file, options());
         return new Programs(file);
@@ -92,7 +92,7 @@ public final class Programs {
         return argv;
     }
 
-    List<String> agent(String main, Path settings, Path temporary, String... properties) {
+    public List<String> agent(String main, Path settings, Path temporary, String... properties) {
         // the launcher's own
         List<String> more = new ArrayList<>(List.of(
                 "-Xms26m",
@@ -133,7 +133,7 @@ public final class Programs {
                 .orElse(List.of());
     }
 
-    List<String> client(Path socket, List<String> words) {
+    public List<String> client(Path socket, List<String> words) {
         List<String> all = new ArrayList<>(List.of("--socket", socket.toString()));
         all.addAll(words);
         // as the launcher has it: one small jar, and an archive of its own
@@ -147,7 +147,7 @@ public final class Programs {
     }
 
     /** Its output goes to {@code log}; its standard input stays open until this process ends. */
-    static Process start(List<String> argv, Map<String, String> environment, Path log) throws IOException {
+    public static Process start(List<String> argv, Map<String, String> environment, Path log) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(argv)
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));

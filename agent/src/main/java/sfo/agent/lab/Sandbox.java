@@ -21,7 +21,7 @@ import sfo.ops.exec.Exec;
  * A simulated machine with its own process, mount, network, UTS and IPC namespaces. All of them are unnamed, so killing
  * its process 1 acts as a power cut: all its processes, mounts, loop devices and NICs disappear.
  */
-final class Sandbox {
+public final class Sandbox {
     private static final Exec EXEC = new Exec();
     private static final long READY_SECONDS = 20;
 
@@ -94,16 +94,16 @@ final class Sandbox {
     }
 
     /** Of its process 1, as this machine counts. */
-    long pid() {
+    public long pid() {
         return init.pid();
     }
 
-    boolean hasPower() {
+    public boolean hasPower() {
         return init.isAlive();
     }
 
     /** The words to run {@code argv} as one of its own processes. */
-    List<String> inside(List<String> argv) {
+    public List<String> inside(List<String> argv) {
         List<String> all = new ArrayList<>(
                 List.of("nsenter", "-t", String.valueOf(pid()), "-m", "-u", "-i", "-n", "-p", "--wd=/", "--"));
         all.addAll(argv);

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** The way to one port of an agent. Cut, it has no connection left and takes none, as if nobody listened. */
-final class Cable implements AutoCloseable {
+public final class Cable implements AutoCloseable {
     private final InetSocketAddress from;
     private final InetSocketAddress to;
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
@@ -25,12 +25,12 @@ final class Cable implements AutoCloseable {
      * @param from where others reach it
      * @param to where the agent listens
      */
-    Cable(InetSocketAddress from, InetSocketAddress to) {
+    public Cable(InetSocketAddress from, InetSocketAddress to) {
         this.from = from;
         this.to = to;
     }
 
-    synchronized void plug() {
+    public synchronized void plug() {
         if (listener.isPresent()) {
             return;
         }
@@ -45,7 +45,7 @@ final class Cable implements AutoCloseable {
         }
     }
 
-    synchronized void unplug() {
+    public synchronized void unplug() {
         listener.ifPresent(Cable::shut);
         listener = Optional.empty();
         // the port is free when nobody waits on it any more

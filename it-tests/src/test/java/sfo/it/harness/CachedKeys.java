@@ -14,14 +14,14 @@ import java.util.Set;
 import sfo.agent.tls.Keys;
 
 /** Generates each set of appliance keys once per JVM. Generating RSA keys takes about as long as starting an agent. */
-final class CachedKeys {
+public final class CachedKeys {
     private record KeyFile(Path name, String content, Set<PosixFilePermission> permissions) {}
 
     private static final Map<List<String>, List<KeyFile>> CACHE = new HashMap<>();
 
     private CachedKeys() {}
 
-    static synchronized void write(Path directory, List<String> appliances) {
+    public static synchronized void write(Path directory, List<String> appliances) {
         try {
             List<KeyFile> cached = CACHE.get(appliances);
             if (cached == null) {

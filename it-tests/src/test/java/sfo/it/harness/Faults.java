@@ -1,13 +1,13 @@
 package sfo.it.harness;
 
 /** How many faults this thread's test has made happen so far. */
-final class Faults {
+public final class Faults {
     private static final ThreadLocal<Integer> SOFAR = ThreadLocal.withInitial(() -> 0);
 
     private Faults() {}
 
     /** An agent was killed or frozen, with or without its appliance's power, or a network was cut. */
-    static void happened() {
+    public static void happened() {
         SOFAR.set(SOFAR.get() + 1);
     }
 

@@ -36,4 +36,13 @@ public record Reply(int exit, String out, String err) {
                 .map(e -> e.path("channel").asText())
                 .toList();
     }
+
+    /** The distinct codes of the findings that are more than warnings. */
+    public List<String> blockers() {
+        return json().findParents("weight").stream()
+                .filter(reason -> !reason.path("weight").asText().equals("WARNS"))
+                .map(reason -> reason.path("code").asText())
+                .distinct()
+                .toList();
+    }
 }

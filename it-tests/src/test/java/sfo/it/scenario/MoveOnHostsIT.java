@@ -1,35 +1,33 @@
 package sfo.it.scenario;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import sfo.agent.lab.Lab;
-import sfo.agent.lab.Workload;
+import sfo.it.cluster.RunningClient;
+import sfo.it.cluster.Scenario;
 import sfo.testing.LongTest;
 
 /** With real mirrors and servers, a group moves back and forth under a writing client. */
 @Tag("I4")
 @LongTest
-class MoveOnHostsIT extends LabStories {
+class MoveOnHostsIT extends Scenario {
     @Test
-    void noWriteIsLostInMovesFromEitherSide() throws Exception {
-        Workload client = client("records");
-        awaitMore(client, 50);
-        sfo.awaitDone("b", LIMIT, "move", Lab.GROUP, "--dry-run");
+    void noWriteIsLostInMovesFromEitherSide() {
+        serve(realServers());
+        RunningClient writer = cluster.startWriter("records");
+        writer.awaitWrites(50);
 
-        sfo.must("b", "move", Lab.GROUP, "--to", "b");
-        awaitMore(client, 20);
-        sfo.must("b", "move", Lab.GROUP, "--to", "a");
-        awaitMore(client, 20);
-        sfo.must("a", "maintenance", "on", "a");
-        awaitMore(client, 20);
-        assertThat(type("b", "undo", Lab.GROUP).ok()).isFalse();
-        sfo.must("a", "maintenance", "off", "a");
-        sfo.must("b", "undo", Lab.GROUP);
-        awaitMore(client, 20);
+        b.sfo.whenReady("move demo --to b");
+        writer.awaitWrites(20);
+        b.sfo.must("move demo --to a");
+        writer.awaitWrites(20);
+        a.sfo.must("maintenance on a");
+        writer.awaitWrites(20);
+        b.sfo.refused("IN-MAINTENANCE", "undo demo");
+        a.sfo.must("maintenance off a");
+        b.sfo.must("undo demo");
+        writer.awaitWrites(20);
 
-        awaitMirrors("a", "b");
-        assertNothingLost(client);
+        cluster.awaitMirrors(a, b);
+        writer.assertNothingLost();
     }
 }

@@ -1,0 +1,26 @@
+package sfo.it.cluster;
+
+import java.util.Set;
+
+/** The kinds of cluster, the cheapest first. */
+public enum Backend {
+    EMBEDDED,
+    NAMESPACE,
+    MACHINE;
+
+    Set<Need> offers() {
+        return switch (this) {
+            case EMBEDDED -> Set.of(Need.SIMULATED_HOSTS, Need.LOCAL_AGENTS);
+            case NAMESPACE -> Set.of(Need.REAL_SERVERS, Need.LOCAL_AGENTS);
+            case MACHINE -> Set.of(Need.REAL_SERVERS, Need.OWN_KERNEL, Need.INSTALLED_SYSTEM);
+        };
+    }
+
+    Cluster create(ClusterSpec spec) throws Exception {
+        return switch (this) {
+            case EMBEDDED -> new EmbeddedCluster(spec);
+            case NAMESPACE -> new NamespaceCluster(spec);
+            case MACHINE -> throw new UnsupportedOperationException("machines still use VmLab");
+        };
+    }
+}

@@ -1,0 +1,100 @@
+package sfo.it.cluster;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Optional;
+import sfo.agent.lab.NamespaceLab;
+import sfo.agent.lab.Programs;
+import sfo.it.harness.Faults;
+
+/** An appliance in namespaces, which shares this machine's kernel. */
+final class NamespaceNode extends LocalNode {
+    private final NamespaceLab lab;
+    private final Switch network;
+    private volatile boolean booted;
+
+    NamespaceNode(ClusterSpec spec, NamespaceLab lab, Switch network, Programs programs, String name) {
+        super(spec, lab.files(name), programs, Programs.AGENT);
+        this.lab = lab;
+        this.network = network;
+    }
+
+    @Override
+    public List<String> command(List<String> argv) {
+        return lab.sandbox(name()).inside(argv);
+    }
+
+    @Override
+    public Path socket() {
+        return lab.socket(name());
+    }
+
+    @Override
+    protected void switchOn() {
+        Unchecked.run(() -> lab.boot(name()));
+        booted = true;
+    }
+
+    @Override
+    public boolean hasPower() {
+        return booted && lab.sandbox(name()).hasPower();
+    }
+
+    @Override
+    public void cutPower() {
+        Faults.happened();
+        network.unplug(this);
+        endProcesses();
+        Unchecked.run(() -> lab.cutPower(name()));
+        awaitAgentExit();
+    }
+    /** The disks' caches go first, because the kernel flushes the file systems of a namespace that ends. */
+    void endProcesses() {
+        if (hasPower() && !disks().isEmpty()) {
+            sh("pkill -KILL -x 'nbdkit|java' || [ $? = 1 ]");
+        }
+        signalAgent("KILL");
+    }
+
+    @Override
+    protected Optional<ProcessHandle> jvm() {
+        return process().children().findFirst();
+    }
+
+    @Override
+    public void signalAgent(String signal) {
+        super.signalAgent(signal);
+        if (agentRuns() && !signal.equals("STOP")) {
+            // nsenter stops when its child does, and would never reap it.
+            signal(process().toHandle(), "CONT");
+        }
+    }
+    /** Daemons that serve block devices keep running, because the shared kernel's writeback would wait for them. */
+    @Override
+    public void freeze() {
+        Faults.happened();
+        network.unplug(this);
+        // Some of the listed processes have exited by then.
+        sh(
+                "kill -STOP $(ps -e -o pid=,comm= | awk -v self=$$ '$1 != 1 && $1 != self && $2 !~ /^(qemu-storage|nbd)/ { print $1 }') || :");
+    }
+
+    @Override
+    public void thaw() {
+        sh("kill -CONT -1");
+        signalAgent("CONT");
+        network.plug(this);
+    }
+
+    @Override
+    public NavigableMap<String, NavigableSet<String>> dump() {
+        return Unchecked.get(() -> lab.dump(name()));
+    }
+
+    @Override
+    protected Disk newDisk(String name, int mebibytes) {
+        return new NbdDisk(this, name, mebibytes);
+    }
+}

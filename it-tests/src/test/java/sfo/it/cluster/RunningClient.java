@@ -1,0 +1,42 @@
+package sfo.it.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import sfo.agent.lab.Workload;
+
+/** A started workload, and the check of the changes that were acknowledged to it. */
+public record RunningClient(Workload workload) {
+    /** The number of acknowledged changes. */
+    public int count() {
+        return workload.log().count();
+    }
+
+    public void awaitWrites(int more) {
+        int wanted = count() + more;
+        Wait.until(more + " more writes of " + workload.name(), workload.log()::lastError, error -> count() >= wanted);
+    }
+    /** Waits for a write that began after this call. The first one to complete may be older. */
+    public void awaitWrite() {
+        awaitWrites(2);
+    }
+    /** @param since a value of {@link System#nanoTime} */
+    public Duration longestWait(long since) {
+        return workload.log().longestGap(since);
+    }
+    /** Stops the workload, and reads every acknowledged change through a new connection. */
+    public Workload.Verdict verify() {
+        workload.stop();
+        return Unchecked.get(workload::verify);
+    }
+
+    public void assertNothingLost() {
+        Workload.Verdict verdict = verify();
+        assertThat(verdict.acknowledged())
+                .as("changes acknowledged to %s", workload.name())
+                .isPositive();
+        assertThat(verdict.lost())
+                .as("lost, of %d acknowledged changes", verdict.acknowledged())
+                .isEmpty();
+    }
+}

@@ -1,0 +1,42 @@
+package sfo.it.cluster;
+
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
+
+/** Polls conditions. An exception or a failed assertion in a condition ends the wait at once, and is not a timeout. */
+public final class Wait {
+    /** Longer than the default NFS grace period and a client's back-off together. */
+    public static final Duration LIMIT = Duration.ofSeconds(Long.getLong("sfo.wait.seconds", 180));
+
+    private Wait() {}
+
+    public static void until(String description, Callable<Boolean> condition) {
+        until(description, LIMIT, condition, met -> met);
+    }
+    /** Returns the first value that is wanted. A timeout reports the last one. */
+    public static <T> T until(String description, Callable<T> probe, Predicate<T> wanted) {
+        return until(description, LIMIT, probe, wanted);
+    }
+
+    public static <T> T until(String description, Duration limit, Callable<T> probe, Predicate<T> wanted) {
+        long deadline = System.nanoTime() + limit.toNanos();
+        while (true) {
+            long asked = System.nanoTime();
+            T value = Unchecked.get(probe);
+            if (wanted.test(value)) {
+                return value;
+            }
+            if (System.nanoTime() - deadline > 0) {
+                throw new AssertionError(
+                        "not within " + limit.toSeconds() + " s: " + description + "; last seen: " + value,
+                        new TimeoutException());
+            }
+            // Slow probes are repeated less often, or a slow machine would do nothing but answer them.
+            long took = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - asked);
+            Unchecked.run(() -> Thread.sleep(Math.max(100, Math.min(3 * took, 1500))));
+        }
+    }
+}
