@@ -1,0 +1,54 @@
+package sfo.it.cluster.machine;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import sfo.agent.lab.Programs;
+import sfo.it.cluster.ClusterSpec;
+import sfo.it.cluster.NamespaceCluster;
+import sfo.it.cluster.Node;
+
+/** A cluster whose members are machines. The witness needs no kernel of its own, and stays in namespaces. */
+public class MachineCluster extends NamespaceCluster {
+    public MachineCluster(ClusterSpec spec) throws Exception {
+        this(spec, MachineNode::new);
+    }
+
+    /** @param newMember creates a member, given its name */
+    @SuppressWarnings("this-escape")
+    public MachineCluster(ClusterSpec spec, BiFunction<MachineCluster, String, Node> newMember) throws Exception {
+        super(spec);
+        try {
+            nodes.replaceAll(node -> node.isWitness() ? node : newMember.apply(this, node.name()));
+        } catch (RuntimeException | AssertionError e) {
+            lab.close();
+            throw e;
+        }
+    }
+
+    public final Programs programs() {
+        return programs;
+    }
+
+    /** Boots the members together, without starting their agents. */
+    public final void boot() {
+        CompletableFuture.allOf(members().stream()
+                        .filter(member -> !member.hasPower())
+                        .map(member -> CompletableFuture.runAsync(
+                                member::boot, work -> new Thread(work, "boot of " + member).start()))
+                        .toArray(CompletableFuture<?>[]::new))
+                .join();
+    }
+
+    @Override
+    public void start() {
+        boot();
+        super.start();
+    }
+
+    /** System calls are slow in user-mode Linux, and a faster client would starve the agent. */
+    @Override
+    protected Duration pace() {
+        return Duration.ofMillis(200);
+    }
+}
