@@ -1,6 +1,7 @@
 package sfo.it.cluster;
 
 import java.util.Set;
+import sfo.it.cluster.machine.MachineCluster;
 
 /** The kinds of cluster, the cheapest first. */
 public enum Backend {
@@ -20,7 +21,7 @@ public enum Backend {
         return switch (this) {
             case EMBEDDED -> new EmbeddedCluster(spec);
             case NAMESPACE -> new NamespaceCluster(spec);
-            case MACHINE -> throw new UnsupportedOperationException("machines still use VmLab");
+            case MACHINE -> new MachineCluster(spec);
         };
     }
 }
