@@ -30,7 +30,7 @@
     <archive.phase>package</archive.phase>
     <jvm.native.flags/>
     <argLine/>
-    <!-- Test tiers to run; see agent/docs/testing.md -->
+    <!-- Test tiers to run; see agent/docs/development/testing.md -->
     <sfo.tiers>quick</sfo.tiers>
     <maven.build.timestamp.format>yyyyMMdd-HHmmss-SSS</maven.build.timestamp.format>
     <outcomes.file>outcomes-${maven.build.timestamp}.tsv</outcomes.file>

@@ -1,4 +1,4 @@
-# Prometheus alert rules for simple-failover. See ../docs/metrics.md.
+# Prometheus alert rules for simple-failover. See ../docs/reference/metrics.md.
 # Use one scrape job per cluster, with a name that starts with "sfo".
 groups:
   - name: simple-failover

@@ -1,4 +1,4 @@
-# Keeps a group, the alert channels and the remote dashboard as defined here. See ../group-files.md.
+# Keeps a group, the alert channels and the remote dashboard as defined here. See ../operate/group-files.md.
 # The hosts of the inventory group "storage" have the package, and were connected with sfo init and sfo join.
 - name: Configure simple-failover
   hosts: storage

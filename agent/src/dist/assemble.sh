@@ -87,7 +87,7 @@ cp src/dist/copyright "$doc"
 gzip -9n >"$doc/changelog.gz" <<CHANGELOG
 $name ($version) stable; urgency=medium
 
-  * Release $version. See agent/docs/upgrading.md for compatibility notes.
+  * Release $version. See agent/docs/operate/upgrading.md for compatibility notes.
 
  -- $(sed -n 's/^Maintainer: //p' src/dist/deb/control)  $(date --utc --rfc-email --date "$timestamp")
 CHANGELOG

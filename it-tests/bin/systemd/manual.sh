@@ -4,7 +4,7 @@
 # steps PAGE [HEADING]: one line for each command that root types, as "a# COMMAND", and for each block of settings,
 # as "a+ TEXT". A block's first line names the appliances: "# On a and b, append to /etc/sfo/sfo.conf".
 steps() {
-    sed -n "${2:+/^## $2/,/^## /}p" "$manual/$1" | awk '
+    sed -n "${2:+/^## $2/,/^## /}p" "$manual"/*/"$1" | awk '
         /^```/ {
             if (kind == "hocon") for (i = 1; i <= count; i++) print hosts[i] "+ " text
             kind = substr($0, 4); text = ""; count = 0

@@ -1,5 +1,5 @@
 /*
- * Protects a volume's backing independently of the agent. See agent/docs/backing-protection.md.
+ * Protects a volume's backing independently of the agent. See agent/docs/storage/backing-protection.md.
  *
  *   hold BACKING PID_FILE
  *       Keeps a block device open exclusively, until PID_FILE is removed.

@@ -21,7 +21,7 @@ class LicencesTest {
 
     @Test
     void theListIsWhatTheBuildResolved() throws IOException {
-        assertThat(found(Path.of("docs/licences.md"), LISTED))
+        assertThat(found(Path.of("docs/reference/licences.md"), LISTED))
                 .isEqualTo(found(Path.of("target/dependencies.txt"), RESOLVED));
     }
 

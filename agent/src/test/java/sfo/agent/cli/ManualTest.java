@@ -115,7 +115,9 @@ class ManualTest {
             files(ROOT.resolve(module + "/src"), ".java")
                     .forEach(file -> classes.add(file.getFileName().toString().replace(".java", "")));
         }
-        assertThat(code(prose(MANUAL.resolve("architecture.md")) + prose(MANUAL.resolve("state-machines.md"))).stream()
+        assertThat(code(prose(MANUAL.resolve("architecture.md"))
+                                + prose(MANUAL.resolve("development/state-machines.md")))
+                        .stream()
                         .filter(name -> name.matches("[A-Z][a-z]\\w+")))
                 .hasSizeGreaterThan(20)
                 .isSubsetOf(classes);

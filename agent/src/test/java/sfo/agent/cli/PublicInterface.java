@@ -73,8 +73,11 @@ public final class PublicInterface {
     /** Settings keys, metrics, alert kinds, webhook fields and HTTP routes: the first column of the manual's tables. */
     private static Set<String> documentedNames(Path sources) throws IOException {
         Set<String> names = new TreeSet<>();
-        for (String page : List.of("settings", "metrics", "monitoring")) {
-            Path file = sources.resolve("agent/docs/" + page + ".md");
+        for (String path : List.of("reference/settings", "reference/metrics", "operate/monitoring")) {
+            String page = path.substring(path.indexOf('/') + 1);
+            Path inFolder = sources.resolve("agent/docs/" + path + ".md");
+            // The manuals of 0.2.0 and earlier have no folders.
+            Path file = Files.exists(inFolder) ? inFolder : sources.resolve("agent/docs/" + page + ".md");
             for (String line : Files.exists(file) ? Files.readAllLines(file) : List.<String>of()) {
                 if (line.startsWith("| `")) {
                     CODE_SPAN

@@ -230,7 +230,7 @@ class MetricsTest {
 
     @Test
     void theManualListsExactlyTheRealMetricsWithTheirLabels() throws IOException {
-        String page = Files.readString(Path.of("docs/metrics.md"));
+        String page = Files.readString(Path.of("docs/reference/metrics.md"));
         assertThat(matches("^\\| `(sfo_\\w+)`", page)).containsExactlyInAnyOrderElementsOf(realNames());
         for (Metric metric : Metric.values()) {
             List<String> row = matches("^\\| `" + metric.fullName() + "` \\|([^|]*)", page);

@@ -33,12 +33,12 @@ public enum SettingsKey {
             Area.APPLIANCE,
             "witness",
             "`false`",
-            "Makes this agent a [voting witness](fencing.md#witness) that serves nothing"),
+            "Makes this agent a [voting witness](../operate/fencing.md#witness) that serves nothing"),
     ALLOWED_UNITS(
             Area.APPLIANCE,
             "allowed-units",
             "Empty",
-            "The [systemd services](services.md) that a group may start on this appliance"),
+            "The [systemd services](../shares/services.md) that a group may start on this appliance"),
     ADAPTERS_EMBEDDED(
             Area.APPLIANCE,
             "adapters.embedded",
@@ -66,7 +66,7 @@ public enum SettingsKey {
             Area.PEERS,
             "peers.fence.agent",
             "Required in a `fence` block",
-            "The [fence program](fencing.md#fence-devices) that powers the peer off"),
+            "The [fence program](../operate/fencing.md#fence-devices) that powers the peer off"),
     PEERS_FENCE_OPTIONS(
             Area.PEERS, "peers.fence.options", "Empty", "The program's options. Secrets and `action` are rejected"),
     PEERS_FENCE_SECRETS(
@@ -89,7 +89,7 @@ public enum SettingsKey {
             Area.REPLICATION,
             "default-engine",
             "`builtin`",
-            "`builtin` or `drbd`: the [engine](storage.md#the-default-engine) of a new volume on block devices"),
+            "`builtin` or `drbd`: the [engine](../storage/storage.md#the-default-engine) of a new volume on block devices"),
     KERNEL_NBD(
             Area.REPLICATION,
             "kernel-nbd",
@@ -112,7 +112,7 @@ public enum SettingsKey {
             Area.MONITORING,
             "http.listen",
             "Unset",
-            "The address and port of the [HTTP server](monitoring.md#http), such as `\"127.0.0.1:7802\"`"),
+            "The address and port of the [HTTP server](../operate/monitoring.md#http), such as `\"127.0.0.1:7802\"`"),
     HTTP_NAMES(
             Area.MONITORING,
             "http.names",
@@ -133,7 +133,7 @@ public enum SettingsKey {
             Area.MONITORING,
             "alerts.webhooks",
             "Empty",
-            "URLs that receive each [alert](monitoring.md#alerts) as JSON, or in the [format](monitoring.md#delivery) that a prefix names"),
+            "URLs that receive each [alert](../operate/monitoring.md#alerts) as JSON, or in the [format](../operate/monitoring.md#delivery) that a prefix names"),
     ALERTS_COMMAND(
             Area.MONITORING,
             "alerts.command",

@@ -49,7 +49,7 @@ import sfo.protocol.events.GroupEvent;
 
 /** Compares the state diagrams in state-machines.md with the machines' states and with their transitions in simulations. */
 class StateDiagramsTest {
-    private static final Path PAGE = Path.of("../agent/docs/state-machines.md");
+    private static final Path PAGE = Path.of("../agent/docs/development/state-machines.md");
     private static final Pattern ARROW = Pattern.compile("(?m)^\\s*(\\w+) --> (\\w+)");
     private static final String IDLE = "Idle";
     private static final int SEEDS_PER_RANGE = 12;

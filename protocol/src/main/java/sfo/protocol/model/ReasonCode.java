@@ -17,7 +17,7 @@ public enum ReasonCode {
             Weight.BLOCKS),
     AUTO_FAILOVER_STOPPED(
             Area.LIVENESS,
-            "[Automatic failover](automatic-failover.md) has stopped after a failed attempt or repeated failovers",
+            "[Automatic failover](../operate/automatic-failover.md) has stopped after a failed attempt or repeated failovers",
             "Fix the cause, then run `sfo group set GROUP --auto-failover on`",
             Weight.WARNS),
     AUTO_FAILOVER_UNSAFE(
@@ -85,7 +85,7 @@ public enum ReasonCode {
     FILE_SYSTEM_ERRORS(
             Area.STORAGE,
             "A served file system has recorded errors",
-            "Run `sfo resume`, which pauses clients while it [checks and repairs](health.md#file-system-errors) the volume",
+            "Run `sfo resume`, which pauses clients while it [checks and repairs](../operate/health.md#file-system-errors) the volume",
             Weight.WARNS),
     HELD_ELSEWHERE(
             Area.OWNERSHIP,
@@ -105,21 +105,21 @@ public enum ReasonCode {
     HOME_SILENT(Area.OWNERSHIP, "On undo, the home is unreachable", "Start the home and its agent", Weight.BLOCKS),
     IN_MAINTENANCE(
             Area.OWNERSHIP,
-            "A member is in [maintenance](maintenance.md). A move or undo to it is refused; a failover is not",
+            "A member is in [maintenance](../operate/maintenance.md). A move or undo to it is refused; a failover is not",
             "Run `sfo maintenance off APPLIANCE` when the work is finished",
             Weight.BLOCKS,
             Weight.WARNS),
     MAINTENANCE_OUTAGE(
             Area.OWNERSHIP,
             "The group's lease, its link-loss policy or a missing voter stops clients while the appliance in maintenance is down",
-            "See [Planned maintenance](maintenance.md)",
+            "See [Planned maintenance](../operate/maintenance.md)",
             Weight.WARNS),
     MEMBER_SILENT(
             Area.OWNERSHIP, "A member sends no heartbeats", "Start its agent or repair the network", Weight.BLOCKS),
     PEER_ADDRESS_DIFFERS(
             Area.OWNERSHIP,
             "An appliance uses other addresses or ports than a peer's settings list for it",
-            "[Correct the settings](rebuilding.md#an-appliance-gets-new-addresses) and restart that agent",
+            "[Correct the settings](../operate/rebuilding.md#an-appliance-gets-new-addresses) and restart that agent",
             Weight.WARNS),
     NO_MAJORITY(
             Area.OWNERSHIP,
@@ -142,7 +142,7 @@ public enum ReasonCode {
             Area.OWNERSHIP, "A witness sends no heartbeats", "Start its agent or repair the network", Weight.WARNS),
     WRITES_HELD(
             Area.OWNERSHIP,
-            "The active appliance has lost its replica, and no majority has [recorded that](replica-vote.md)",
+            "The active appliance has lost its replica, and no majority has [recorded that](../operate/replica-vote.md)",
             "Start another voter. Use `sfo resume GROUP --override REASON` only if no other appliance can take over",
             Weight.BLOCKS),
     WRONG_APPLIANCE(
@@ -179,17 +179,17 @@ public enum ReasonCode {
     DISK_DETACHED(
             Area.STORAGE,
             "A disk of the active appliance has failed, and DRBD serves clients from the replica",
-            "Move the group, or [replace the disk](drbd.md#a-failed-disk)",
+            "Move the group, or [replace the disk](../storage/drbd.md#a-failed-disk)",
             Weight.WARNS),
     DISK_ERRORS(
             Area.STORAGE,
             "A disk of the active appliance has failed some reads or writes",
-            "Move the group, and [replace or test the disk](disk-errors.md)",
+            "Move the group, and [replace or test the disk](../operate/disk-errors.md)",
             Weight.WARNS),
     VOLUME_UNWRITABLE(
             Area.STORAGE,
             "Clients cannot create files on a volume or in a share",
-            "Remove the [cause](health.md#clients-cannot-create-files) that the finding names",
+            "Remove the [cause](../operate/health.md#clients-cannot-create-files) that the finding names",
             Weight.WARNS),
     GROWTH_UNFINISHED(
             Area.STORAGE,
@@ -250,12 +250,12 @@ public enum ReasonCode {
     MIRROR_DIVERGED(
             Area.STORAGE,
             "The home has writes that the survivor never received",
-            "See [Split brain](runbook.md#split-brain)",
+            "See [Split brain](../operate/runbook.md#split-brain)",
             Weight.LOSSY),
     MIRROR_FAILED(
             Area.STORAGE,
             "A replica has failed, or its backing is not the recorded disk",
-            "Repair the fault, or [rebuild the replica](rebuilding.md#an-appliance-was-reinstalled-or-has-a-new-disk)",
+            "Repair the fault, or [rebuild the replica](../operate/rebuilding.md#an-appliance-was-reinstalled-or-has-a-new-disk)",
             Weight.BLOCKS),
     MIRROR_IDLE(
             Area.STORAGE,
@@ -264,14 +264,14 @@ public enum ReasonCode {
             Weight.BLOCKS),
     SPARE(
             Area.STORAGE,
-            "This member is a [spare](storage.md#groups-of-three-or-more): the volumes are not mirrored to it",
+            "This member is a [spare](../storage/storage.md#groups-of-three-or-more): the volumes are not mirrored to it",
             "Run the command on the standby that the message names",
             Weight.BLOCKS,
             Weight.LOSSY),
     MIRROR_MISSING(
             Area.STORAGE,
             "A member has no replica of the volume",
-            "[Rebuild the replica](rebuilding.md#an-appliance-was-reinstalled-or-has-a-new-disk)",
+            "[Rebuild the replica](../operate/rebuilding.md#an-appliance-was-reinstalled-or-has-a-new-disk)",
             Weight.BLOCKS),
     MIRROR_UNFIT(
             Area.STORAGE,
@@ -340,7 +340,7 @@ public enum ReasonCode {
     CERTIFICATE_EXPIRING(
             Area.HOST,
             "A certificate has expired or expires within 30 days",
-            "Run `sfo cert renew` on that appliance; see [Renewing certificates](security.md#renewing-certificates)",
+            "Run `sfo cert renew` on that appliance; see [Renewing certificates](../operate/security.md#renewing-certificates)",
             Weight.WARNS),
     CHECK_INCOMPLETE(
             Area.HOST,
@@ -354,7 +354,7 @@ public enum ReasonCode {
             Weight.BLOCKS),
     GATE_MISSING(
             Area.HOST,
-            "The agent cannot load or store the [address gate](network.md#the-gate)",
+            "The agent cannot load or store the [address gate](../operate/network.md#the-gate)",
             "Correct the cause that the message names; the agent retries",
             Weight.WARNS),
     GATEWAY_SILENT(
@@ -370,14 +370,14 @@ public enum ReasonCode {
             Weight.WARNS),
     DRILL_FAILED(
             Area.HOST,
-            "The last [drill](drills.md) on this standby failed, or scheduled drills cannot run",
+            "The last [drill](../operate/drills.md) on this standby failed, or scheduled drills cannot run",
             "Fix the cause, then run `sfo drill GROUP`",
             Weight.WARNS),
     DRILL_IMPOSSIBLE(
             Area.HOST, "A drill cannot run here, now or on this kind of volume", "See the message", Weight.BLOCKS),
     UNIT_UNUSABLE(
             Area.HOST,
-            "One of the group's [systemd units](services.md) is not allowed, not installed, enabled at boot or already running",
+            "One of the group's [systemd units](../shares/services.md) is not allowed, not installed, enabled at boot or already running",
             "Run the command in the message, or fail over with `--skip unit:NAME`",
             Weight.BLOCKS,
             Weight.WARNS),
@@ -394,7 +394,7 @@ public enum ReasonCode {
     CHANGES_NOT_DURABLE(
             Area.HOST,
             "A power cut can lose acknowledged changes: an earlier release started the servers, or the kernel NFS server exports a btrfs volume",
-            "Restart the servers with the command shown, or use NFS-Ganesha; see [Durability](durability.md)",
+            "Restart the servers with the command shown, or use NFS-Ganesha; see [Durability](../storage/durability.md)",
             Weight.WARNS),
     DURABILITY_RELAXED(
             Area.HOST,
@@ -404,7 +404,7 @@ public enum ReasonCode {
     RESERVATIONS_NOT_KEPT(
             Area.HOST,
             "iSCSI initiators have registered for persistent reservations that a move or a failover drops",
-            "Use [LIO](iscsi.md#persistent-reservations) for clustered initiators",
+            "Use [LIO](../shares/iscsi.md#persistent-reservations) for clustered initiators",
             Weight.WARNS),
     SMB_FILES_OPEN(
             Area.HOST,
@@ -414,17 +414,17 @@ public enum ReasonCode {
     NFS_ACL_IGNORED(
             Area.HOST,
             "An NFS export contains a POSIX ACL that the installed NFS-Ganesha cannot enforce",
-            "Use the [kernel server](nfs-locks.md#posix-acls), or set `Disable_ACL=true` on the export",
+            "Use the [kernel server](../shares/nfs-locks.md#posix-acls), or set `Disable_ACL=true` on the export",
             Weight.WARNS),
     NFS_REMOUNT_NEEDED(
             Area.HOST,
             "An NFS export is on a snapshot-replicated volume, so its file handles go stale at a failover",
-            "Remount on the clients afterwards, or use [another volume type](nfs.md)",
+            "Remount on the clients afterwards, or use [another volume type](../shares/nfs.md)",
             Weight.WARNS),
     NOT_SERVED(
             Area.HOST,
             "A resource of the active group is not working",
-            "The agent [repairs it or hands the group over](health.md). Otherwise run the command that `sfo status` shows",
+            "The agent [repairs it or hands the group over](../operate/health.md). Otherwise run the command that `sfo status` shows",
             Weight.WARNS),
     PATH_MTU(
             Area.HOST,
@@ -434,23 +434,23 @@ public enum ReasonCode {
     RESOURCE_OFFLINE(
             Area.HOST,
             "A share or LUN is broken on the volume, or a resource was skipped",
-            "[Repair or remove it](runbook.md#a-share-or-lun-is-offline). After `--skip`, run `sfo resume`",
+            "[Repair or remove it](../operate/runbook.md#a-share-or-lun-is-offline). After `--skip`, run `sfo resume`",
             Weight.WARNS),
     LUN_REPLACED(
             Area.HOST,
             "A LUN's file was replaced, renamed or deleted while it was served. Initiators still use the original",
-            "[Choose a version](restoring.md#a-lun) with `sfo target resolve`",
+            "[Choose a version](../operate/restoring.md#a-lun) with `sfo target resolve`",
             Weight.WARNS,
             Weight.BLOCKS),
     SHARE_REPLACED(
             Area.HOST,
             "A share's directory was moved away and replaced. Clients may still use the original",
-            "[Move it back](restoring.md#a-share), or run `sfo share reopen`",
+            "[Move it back](../operate/restoring.md#a-share), or run `sfo share reopen`",
             Weight.WARNS),
     START_BLOCKED(
             Area.HOST,
             "A resource could not start, for example because of a duplicate address or a full `/run`",
-            "Correct what is named; see [Pre-flight checks](preflight.md)",
+            "Correct what is named; see [Pre-flight checks](../operate/preflight.md)",
             Weight.BLOCKS),
     WOULD_GO_OFFLINE(
             Area.HOST,
@@ -470,12 +470,12 @@ public enum ReasonCode {
     SPACE_NOT_RESERVED(
             Area.STORAGE,
             "A backing file is sparse, and its file system has less free space than the volume can still take",
-            "Free space there, or [replace the backing](rebuilding.md)",
+            "Free space there, or [replace the backing](../operate/rebuilding.md)",
             Weight.WARNS),
     SPLIT_BRAIN_COPY(
             Area.STORAGE,
             "A member has saved diverged writes as a split-brain copy",
-            "[Recover the files](runbook.md#split-brain) that you need, and delete the copy",
+            "[Recover the files](../operate/runbook.md#split-brain) that you need, and delete the copy",
             Weight.WARNS),
     STANDBY_FAULT(
             Area.HOST,
@@ -495,7 +495,7 @@ public enum ReasonCode {
     UPGRADE_NEEDED(
             Area.HOST,
             "A member runs an older release, which lacks a feature or requires tools that the group does not use",
-            "[Upgrade](upgrading.md) that member",
+            "[Upgrade](../operate/upgrading.md) that member",
             Weight.BLOCKS,
             Weight.WARNS),
     AUTO_FAILED(
