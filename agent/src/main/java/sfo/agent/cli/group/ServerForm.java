@@ -23,7 +23,7 @@ final class ServerForm {
             names = "--nfs-lease",
             paramLabel = "SECONDS",
             description =
-                    "Set the NFSv4 lease to 10 to 180 seconds. It is also the longest grace period after a failover. A change restarts the NFS server. Default: 90.")
+                    "Set the NFSv4 lease to 10 to 180 seconds. With a shorter lease, idle clients notice a failover sooner. A change restarts the NFS server. Default: 90.")
     @Nullable
     String nfsLease;
 

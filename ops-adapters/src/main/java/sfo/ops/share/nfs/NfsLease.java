@@ -17,7 +17,11 @@ final class NfsLease {
 
     private NfsLease() {}
 
-    /** Records the lease of a server that is about to start, and returns its grace period. Both are in seconds. */
+    /**
+     * Records the lease of a server that is about to start, and returns its grace period. Both are in seconds. A short
+     * lease does not shorten the period: a client whose request went unanswered during the outage notices the new server
+     * only at its next TCP retransmission, which can be over a minute away.
+     */
     static int begin(Path state, int lease) throws HostException {
         Path file = state.resolve(FILE);
         String stored = RunFiles.read(file).strip();
@@ -30,6 +34,7 @@ final class NfsLease {
                 LOG.warn("cannot record the NFSv4 lease in {}: {}", file, e.toString());
             }
         }
-        return Math.max(lease, Math.min(previous, ServerSettings.LONGEST_LEASE));
+        int longestLease = Math.max(lease, Math.min(previous, ServerSettings.LONGEST_LEASE));
+        return Math.max(longestLease, ServerSettings.DEFAULT.nfsLease());
     }
 }

@@ -41,12 +41,12 @@ class NfsConfTest {
     }
 
     @Test
-    void theGracePeriodCoversTheLongerOfTheOldAndTheNewLease(@TempDir Path state) throws Exception {
-        assertThat(NfsLease.begin(state, 90)).isEqualTo(90);
-        assertThat(NfsLease.begin(state, 20)).isEqualTo(90);
-        assertThat(NfsLease.begin(state, 20)).isEqualTo(20);
+    void theGracePeriodCoversTheOldLeaseTheNewLeaseAndTcpBackOff(@TempDir Path state) throws Exception {
+        assertThat(NfsLease.begin(state, 180)).isEqualTo(180);
+        assertThat(NfsLease.begin(state, 10)).isEqualTo(180);
+        assertThat(NfsLease.begin(state, 10)).isEqualTo(90);
         Files.writeString(state.resolve("nfs-lease"), "damaged");
-        assertThat(NfsLease.begin(state, 30)).isEqualTo(30);
+        assertThat(NfsLease.begin(state, 120)).isEqualTo(120);
     }
 
     @ParameterizedTest

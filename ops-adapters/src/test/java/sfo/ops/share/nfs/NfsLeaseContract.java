@@ -21,6 +21,8 @@ import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.NfsServer;
+import sfo.testing.Invariants;
+import sfo.testing.LongTest;
 
 /** What both NFS servers do with the lease and the grace period. */
 abstract class NfsLeaseContract {
@@ -121,6 +123,25 @@ abstract class NfsLeaseContract {
 
                 await().atMost(Duration.ofMinutes(1)).until(() -> rival.lock("n", "file") != Nfs41Client.GRACE);
                 assertThat(rival.lock("n", "file")).isEqualTo(Nfs41Client.DENIED);
+            }
+        }
+    }
+
+    /** The holder is late because TCP backed off during the outage. */
+    @LongTest
+    @Test
+    void keepsALockForAClientThatReturnsLaterThanAShortLease() throws Exception {
+        NfsServer server = server(ServerSettings.SHORTEST_LEASE, Map.of());
+        serve(server);
+        try (Nfs41Client before = client("holder")) {
+            assertThat(before.lock("n", "file")).isZero();
+            restart(server);
+            try (Nfs41Client rival = client("rival")) {
+                Invariants.holdsFor(
+                        Duration.ofSeconds(22), "the rival waits", () -> rival.lock("n", "file") == Nfs41Client.GRACE);
+            }
+            try (Nfs41Client holder = new Nfs41Client(lab, "holder")) {
+                assertThat(holder.reclaim(before)).isZero();
             }
         }
     }
