@@ -59,7 +59,9 @@ final class Assessor {
     /** As long as the wire is asked: no second try of TCP would come before a whole second. */
     private static final Duration PROBE = Duration.ofMillis(300);
 
-    private static final Duration LOOK = Duration.ofSeconds(5);
+    /** For one inspection of this host. A host that is merely busy must not refuse a failover. */
+    private static final Duration LOOK = Duration.ofSeconds(15);
+
     /** A directory service may be away with the appliance that failed: no failover waits for it any longer. */
     private static final Duration ACCOUNTS = Duration.ofSeconds(1);
 

@@ -1,5 +1,6 @@
 package sfo.agent.rules.member.change;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import sfo.agent.rules.member.core.Answers;
@@ -21,6 +22,9 @@ import sfo.protocol.peer.GroupMessage;
 
 /** Creates a group on its home appliance, and destroys it on the active one. */
 public final class GroupLifecycle {
+    /** A member starts the group's actors and journal first, which is slow in an agent that has just started. */
+    private static final Duration OFFER_TIMEOUT = Duration.ofSeconds(20);
+
     private final DecisionContext context;
     private final CurrentOperation operation;
     private final Claims claims;
@@ -67,11 +71,11 @@ public final class GroupLifecycle {
     }
 
     void poll(ChangeState.Offering state) {
-        if (operation.hasWaited(CurrentOperation.PEER_TIMEOUT)) {
+        if (operation.hasWaited(OFFER_TIMEOUT)) {
             withdraw(
                     state.offered(),
-                    "no response from " + String.join(", ", missing(state)) + " within "
-                            + CurrentOperation.PEER_TIMEOUT.toSeconds() + " s; check that its agent is running");
+                    "no response from " + String.join(", ", missing(state)) + " within " + OFFER_TIMEOUT.toSeconds()
+                            + " s; check that its agent is running");
         } else {
             offer(state);
         }

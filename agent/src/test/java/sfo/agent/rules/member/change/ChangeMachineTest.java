@@ -389,11 +389,11 @@ class ChangeMachineTest {
         assertAbandoned(refused, "group files was not created: c rejected it: c is not a member of the group");
 
         OneMember silent = new OneMember("a").wants(CREATE).hears(keptBy("b"));
-        silent.at(4_999).tick();
+        silent.at(19_999).tick();
         assertThat(silent.answered()).isEmpty();
-        silent.at(5_000).tick();
+        silent.at(20_000).tick();
         assertAbandoned(
-                silent, "group files was not created: no response from c within 5 s; check that its agent is running");
+                silent, "group files was not created: no response from c within 20 s; check that its agent is running");
     }
 
     private static void assertAbandoned(OneMember a, String why) {
