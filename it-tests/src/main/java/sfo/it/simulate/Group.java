@@ -232,12 +232,13 @@ final class Group {
     }
 
     /**
-     * What it writes alone while it is cut apart from the other, which sees everything else, is the operator's call; and
-     * so it is as long as the other has no reason to think again of its death.
+     * I4 exempts the writes that a partitioned appliance acknowledges alone, until its peer has reason to doubt its death.
+     * That holds only for a manual failover in a group without the replica vote.
      */
     private boolean aloneUnseen(Part part) {
         return !world.automatic
                 && !world.attended
+                && !part.usesVote()
                 && parts().anyMatch(other -> other != part
                         && isMember(other)
                         && (!isToldOf(part, other) || (world.spares && !part.node.answers()))
