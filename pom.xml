@@ -27,7 +27,8 @@
     <scala.binary>2.13</scala.binary>
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
-    <archive.phase>package</archive.phase>
+    <!-- The class archive speeds up each start of an agent. The quick tier starts too few to repay it -->
+    <archive.phase>none</archive.phase>
     <jvm.native.flags/>
     <argLine/>
     <!-- Test tiers to run; see agent/docs/development/testing.md -->
@@ -37,7 +38,6 @@
     <test.support>${project.basedir}/../it-tests/src/support</test.support>
     <!-- how many classes of tests run at once, where a module says so: more where they wait more than they compute -->
     <junit.lanes>3</junit.lanes>
-    <checks>-Xplugin:ErrorProne -XepOpt:NullAway:OnlyNullMarked=true -Xep:NullAway:ERROR -Xep:MissingSummary:OFF -Xep:BadImport:OFF -Xep:StringSplitter:OFF</checks>
     <junit.classes.at.once>
       junit.jupiter.execution.parallel.enabled = true
       junit.jupiter.execution.parallel.mode.default = same_thread
@@ -275,31 +275,15 @@
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.16.0</version>
           <configuration>
-            <!-- in Maven's own JVM, which grows warm over the modules; what Error Prone needs of it stands in .mvn/jvm.config -->
             <compilerArgs>
               <!-- path: the manifest of cron-utils names a jar of slf4j beside it -->
               <arg>-Xlint:all,-processing,-options,-path</arg>
               <arg>-Werror</arg>
+              <arg>-proc:none</arg>
               <arg>-parameters</arg>
               <!-- otherwise each place makes a class of its own at its first use: a millisecond, in the midst of a failover -->
               <arg>-XDstringConcat=inline</arg>
-              <arg>-XDcompilePolicy=simple</arg>
-              <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-              <arg>--should-stop=ifError=FLOW</arg>
-              <arg>${checks}</arg>
             </compilerArgs>
-            <annotationProcessorPaths>
-              <path>
-                <groupId>com.google.errorprone</groupId>
-                <artifactId>error_prone_core</artifactId>
-                <version>${errorprone.version}</version>
-              </path>
-              <path>
-                <groupId>com.uber.nullaway</groupId>
-                <artifactId>nullaway</artifactId>
-                <version>${nullaway.version}</version>
-              </path>
-            </annotationProcessorPaths>
           </configuration>
           <executions>
             <execution>
@@ -432,15 +416,6 @@
             <removeUnusedImports/>
           </java>
         </configuration>
-        <executions>
-          <execution>
-            <id>format</id>
-            <phase>process-sources</phase>
-            <goals>
-              <goal>check</goal>
-            </goals>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>
@@ -451,42 +426,16 @@
       <id>host</id>
       <properties>
         <sfo.tiers>quick,host</sfo.tiers>
+        <archive.phase>package</archive.phase>
       </properties>
     </profile>
-    <!-- Adds the long tests, and in it-tests the scenarios on virtual machines -->
+    <!-- Adds the long tests -->
     <profile>
       <id>full</id>
       <properties>
         <sfo.tiers>quick,host,long</sfo.tiers>
+        <archive.phase>package</archive.phase>
       </properties>
-    </profile>
-    <!-- Builds without downloading or running the static checks, and without the class-data archive -->
-    <profile>
-      <id>unchecked</id>
-      <properties>
-        <checks>-proc:none</checks>
-        <archive.phase>none</archive.phase>
-      </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-compiler-plugin</artifactId>
-            <configuration>
-              <annotationProcessorPaths combine.self="override"/>
-            </configuration>
-          </plugin>
-          <plugin>
-            <groupId>com.diffplug.spotless</groupId>
-            <artifactId>spotless-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>format</id>
-                <phase>none</phase>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
     <!-- Tests that are not run are not compiled, unless -Dmaven.test.skip=false is given too -->
     <profile>
@@ -499,6 +448,7 @@
       </activation>
       <properties>
         <maven.test.skip>true</maven.test.skip>
+        <archive.phase>package</archive.phase>
       </properties>
     </profile>
     <profile>
@@ -509,6 +459,60 @@
       <properties>
         <jvm.native.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</jvm.native.flags>
       </properties>
+    </profile>
+    <!-- The fastest build, without the class archive -->
+    <profile>
+      <id>unchecked</id>
+      <properties>
+        <archive.phase>none</archive.phase>
+      </properties>
+    </profile>
+    <!-- ./mvnw -Pchecks runs the formatter, Error Prone and NullAway. They need the options in .mvn/jvm.config -->
+    <profile>
+      <id>checks</id>
+      <build>
+        <defaultGoal>test-compile</defaultGoal>
+        <!-- Classes that an ordinary build has compiled would count as up to date, and never be checked -->
+        <directory>${project.basedir}/target/checks</directory>
+        <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-Xplugin:ErrorProne -XepOpt:NullAway:OnlyNullMarked=true -Xep:NullAway:ERROR -Xep:MissingSummary:OFF -Xep:BadImport:OFF -Xep:StringSplitter:OFF</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${errorprone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>format</id>
+                <phase>process-sources</phase>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
 </project>

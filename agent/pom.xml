@@ -194,6 +194,7 @@
       <id>dist</id>
       <properties>
         <dist>${project.build.directory}/dist</dist>
+        <archive.phase>package</archive.phase>
       </properties>
       <build>
         <plugins>

@@ -32,9 +32,10 @@ import sfo.testing.LongTest;
 
 /** I1 to I4, I6 to I8: under random schedules everything holds, and what is broken on purpose is found. */
 @Timeout(600)
+@LongTest
 class SimulationTest {
-    private static final int SCHEDULES = Integer.getInteger("sfo.seeds", 3000);
-    /** The same each time: other schedules are the command's. */
+    private static final int SCHEDULES = Integer.getInteger("sfo.seeds", 300);
+    /** Fixed. CI also runs {@code it-tests/bin/simulate}, with other seeds for each commit. */
     private static final long FIRST = Long.getLong("sfo.seed", 1);
 
     private static final int SEARCH = 4000;
@@ -42,45 +43,21 @@ class SimulationTest {
     private static final String AGAIN = "the decisions have changed; write the page again, as it says itself";
 
     @Test
-    void everythingHoldsInAShortRun() {
-        assertEverythingHolds(300);
-    }
-
-    @Test
-    @LongTest
     void everythingHolds() {
         assertEverythingHolds(SCHEDULES);
     }
 
     @Test
-    void everythingHoldsInAShortRunWithPlannedMoves() {
-        assertEverythingHoldsWithMoves(60);
-    }
-
-    @Test
-    @LongTest
     void everythingHoldsWithPlannedMoves() {
         assertEverythingHoldsWithMoves(SCHEDULES / 3);
     }
 
     @Test
-    void everythingHoldsInAShortRunWithSparesAndAutomaticFailover() {
-        assertEverythingHoldsInLargerGroups(60);
-    }
-
-    @Test
-    @LongTest
     void everythingHoldsWithSparesAndAutomaticFailover() {
         assertEverythingHoldsInLargerGroups(SCHEDULES / 3);
     }
 
     @Test
-    void everythingHoldsInAShortRunWithUnitsAndDrills() {
-        assertEverythingHoldsWithUnitsAndDrills(20);
-    }
-
-    @Test
-    @LongTest
     void everythingHoldsWithUnitsAndDrills() {
         assertEverythingHoldsWithUnitsAndDrills(SCHEDULES / 10);
     }

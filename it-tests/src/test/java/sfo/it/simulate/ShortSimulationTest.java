@@ -1,0 +1,25 @@
+package sfo.it.simulate;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A few schedules from every range of seeds, for the quick tier. */
+class ShortSimulationTest {
+    @ParameterizedTest
+    @ValueSource(
+            longs = {
+                1,
+                World.FIRST_WITH_MOVES,
+                World.FIRST_WITH_SPARES,
+                World.FIRST_AUTOMATIC,
+                World.FIRST_INTERRUPTED,
+                World.FIRST_WITH_AILMENTS,
+                World.FIRST_WITH_ADMINISTRATOR
+            })
+    void theInvariantsHold(long firstSeed) {
+        assertThat(Simulation.search(new Core(), firstSeed, 5, new Tally()).flatMap(Simulation.Result::violation))
+                .isEmpty();
+    }
+}
