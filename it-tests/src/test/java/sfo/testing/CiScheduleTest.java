@@ -1,0 +1,56 @@
+package sfo.testing;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import sfo.ops.api.Call;
+import sfo.ops.exec.Exec;
+
+/** Which steps {@code .ci/run} starts and stops. The steps themselves are stand-ins. */
+@LongTest
+class CiScheduleTest {
+    @TempDir
+    Path root;
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # seconds for slices | deadline | each slice does | exit code | outcomes of the two slices
+            900 | 4740 | true                      | 0 | passed passed
+            0   | 4740 | true                      | 0 | ''
+            900 | 4740 | false                     | 1 | FAILED FAILED
+            900 | 20   | sleep 99                  | 0 | stopped
+            900 | 20   | echo failed: x; sleep 99  | 1 | FAILED
+            """)
+    void runsSlicesAfterSlowFixedStepsUntilTheDeadline(
+            int sliceSeconds, int deadline, String slice, int exit, String outcomes) throws Exception {
+        Exec.Output run = new Exec()
+                .run(
+                        Call.within(Duration.ofMinutes(2)),
+                        "sh",
+                        "-ec",
+                        """
+                cd "$0"; mkdir .ci it-tests; cp "$1" .ci/run
+                printf 'slice-1 AIT\\nslice-2 BIT\\n' >it-tests/slices.txt
+                printf '#!/bin/sh\\ncase $1 in slice-*) %s ;; esac\\n' "$2" | install /dev/stdin .ci/step
+                SFO_CI_LAST_START=0 SFO_CI_SLICE_SECONDS=$3 SFO_CI_DEADLINE=$4 .ci/run
+                """,
+                        root.toString(),
+                        Path.of("../.ci/run").toRealPath().toString(),
+                        slice,
+                        "" + sliceSeconds,
+                        "" + deadline);
+
+        assertThat(run.exit()).as("%s", run).isEqualTo(exit);
+        assertThat(Files.readAllLines(root.resolve("it-tests/target/ci/last.tsv")).stream()
+                        .filter(line -> line.startsWith("slice-"))
+                        .map(line -> line.split("\t")[1])
+                        .collect(Collectors.joining(" ")))
+                .isEqualTo(outcomes);
+    }
+}
