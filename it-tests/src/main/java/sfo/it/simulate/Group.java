@@ -302,6 +302,7 @@ final class Group {
             }
         } else if (open <= 1
                 && writable <= 1
+                && parts().noneMatch(Part::overridesLease)
                 && parts().filter(Part::hasPart).allMatch(Part::agrees)
                 && parts().filter(Part::isOpen)
                         .allMatch(part -> part == on(anyMember().claim().appliance()))) {

@@ -262,6 +262,14 @@ final class Part {
                 && memory.operation().isEmpty();
     }
 
+    /** Whether it renews its lease alone after an override, while the voters may still rely on that lease. */
+    boolean overridesLease() {
+        return state.overridden().isPresent()
+                && claim().appliance().equals(name)
+                && definition().filter(LeaseRules::binds).isPresent()
+                && !LeaseRules.isBound(state);
+    }
+
     /** It may have forgotten what it acknowledged. */
     boolean abstains() {
         return stored.abstains();
