@@ -1,18 +1,18 @@
 package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.parallel.ExecutionMode.CONCURRENT;
+import static sfo.testing.Invariants.holdsFor;
 
-import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import sfo.agent.lab.Workload;
-import sfo.it.bench.ServedGroup;
-import sfo.it.harness.Labs;
+import org.junit.jupiter.api.parallel.Execution;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.RunningClient;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.Switch;
 import sfo.testing.HostTest;
-import sfo.testing.Invariants;
 import sfo.testing.LongTest;
 
 /** Automatic failover of a pair with a witness and a lease, under a writing client. */
@@ -20,98 +20,83 @@ import sfo.testing.LongTest;
 @Tag("I4")
 @HostTest
 @LongTest
-@Timeout(500)
-class AutoFailoverIT {
-    /** Longer than the lease, the proof and a failover together. */
-    private static final Duration WATCHED = Duration.ofSeconds(8);
+@Execution(CONCURRENT)
+class AutoFailoverIT extends Scenario {
+    /** Longer than the lease, the probes and a failover together. */
+    private static final int WATCHED_SECONDS = 9;
 
     private static final String ON = "group set demo --auto-failover on";
 
-    private static void staysOnA(ServedGroup site, long generation, Duration time) {
-        Invariants.holdsFor(time, "no failover starts", () -> site.generation("b") == generation);
-    }
+    @Test
+    void doesNotStartUnlessTheActiveApplianceIsGone() {
+        serve(realServers().nodes("a", "b", "w"));
+        a.sfo.refused("AUTO-FAILOVER-UNSAFE", ON);
+        a.sfo.must("group set demo --lease 5 -y");
+        a.sfo.must(ON);
+        assertThat(a.sfo.run("group set demo --no-witness w -y").out()).contains("three voters");
+        long generation = b.sfo.status().generation();
+        RunningClient writer = cluster.startWriter("records");
 
-    private static void nft(ServedGroup site, String command) throws IOException {
-        site.run(site.lab.atSwitch(List.of("nft", command)));
+        a.killAgent();
+        assertNoFailover(generation, WATCHED_SECONDS);
+        a.start();
+        cluster.awaitReady(a);
+
+        for (Node sender : cluster.members()) {
+            lan().drop(sender, Switch.ports(sender), Switch.ports(cluster.peerOf(sender)));
+            assertNoFailover(generation, WATCHED_SECONDS);
+            lan().heal();
+            cluster.awaitReady(a);
+        }
+        for (int flap = 0; flap < 3; flap++) {
+            lan().isolate(a);
+            assertNoFailover(generation, 1);
+            lan().heal();
+            writer.awaitWrite();
+            assertNoFailover(generation, 3);
+        }
+        cluster.awaitReady(a);
+        assertThat(b.sfo.text("status")).containsPattern("Auto-failover +on");
+
+        cluster.node("w").cutPower();
+        writer.awaitWrite();
+        a.cutPower();
+        assertNoFailover(generation, WATCHED_SECONDS);
+        b.sfo.must("failover demo --override both-are-off");
+        writer.awaitWrite();
+        writer.assertNothingLost();
     }
 
     @Test
-    void doesNotFireUnlessTheActiveApplianceIsGone() throws Exception {
-        Labs.assumePossible("nft");
-        try (ServedGroup site = new ServedGroup("a", "b", "w")) {
-            site.serve("");
-            assertThat(site.type("a", ON).err()).contains("AUTO-FAILOVER-UNSAFE");
-            site.must("a", "group set demo --lease 4 -y");
-            site.must("a", ON);
-            assertThat(site.type("a", "group set demo --no-witness w -y").err()).contains("three voters");
-            long generation = site.generation("b");
-            try (Workload client = site.lab.writer(Duration.ofMillis(20))) {
-                client.start();
-                site.lab.killAgent("a");
-                staysOnA(site, generation, WATCHED);
-                site.lab.startAgent("a");
-                site.awaitAllUp();
-                site.awaitReady("a", "b");
+    void handlesAPowerCutAndAFrozenApplianceAndThenStops() {
+        serve(realServers().automatic());
+        RunningClient writer = cluster.startWriter("records");
+        a.cutPower();
+        b.sfo.awaitServing();
+        writer.awaitWrite();
+        assertThat(b.sfo.history().toString())
+                .contains("automatic failover", "b, w received no heartbeat", "\"verdict\":\"DEAD\"");
+        a.start();
+        cluster.awaitReady(b);
+        assertThat(b.sfo.status().state()).isEqualTo("FAILED_OVER");
 
-                for (String from : List.of("a", "b")) {
-                    String to = from.equals("a") ? "b" : "a";
-                    nft(
-                            site,
-                            "table bridge oneway { chain f { type filter hook forward priority 0; iifname { p0" + from
-                                    + ", p1" + from + " } oifname { p0" + to + ", p1" + to + " } drop; }; }");
-                    staysOnA(site, generation, WATCHED);
-                    nft(site, "delete table bridge oneway");
-                    site.awaitAllUp();
-                    site.awaitReady("a", "b");
-                }
-                for (int flap = 0; flap < 3; flap++) {
-                    site.lab.isolate("a");
-                    staysOnA(site, generation, Duration.ofSeconds(1));
-                    site.lab.join();
-                    site.awaitWrite(client);
-                    staysOnA(site, generation, Duration.ofSeconds(3));
-                }
-                site.awaitReady("a", "b");
-                assertThat(site.must("b", "status")).containsPattern("Auto-failover +on");
+        b.freeze();
+        a.sfo.awaitServing();
+        b.thaw();
+        assertThat(a.sfo.status().codes()).contains("AUTO-FAILOVER-STOPPED");
+        writer.awaitWrite();
+        writer.assertNothingLost();
 
-                site.lab.cutPower("w");
-                site.awaitWrite(client);
-                site.lab.cutPower("a");
-                staysOnA(site, generation, WATCHED);
-                site.must("b", "failover demo --override both-are-off");
-                site.needNothingLost(client);
-            }
-        }
+        b.sfo.awaitState("STANDING_BY");
+        cluster.awaitReady(a);
+        a.sfo.must(ON);
+        assertThat(a.sfo.text("status")).doesNotContain("AUTO-FAILOVER-STOPPED");
     }
 
-    @Test
-    void firesForAPowerCutAndAFrozenApplianceAndThenStops() throws Exception {
-        Labs.assumePossible("nft");
-        try (ServedGroup site = new ServedGroup("a", "b", "w")) {
-            site.serve("--lease 4");
-            site.must("a", ON);
-            try (Workload client = site.lab.writer(Duration.ofMillis(20))) {
-                client.start();
-                site.lab.cutPower("a");
-                site.awaitServedBy("b");
-                site.awaitWrite(client);
-                assertThat(site.must("b", "history demo --json"))
-                        .contains("automatic failover", "b, w received no heartbeat", "\"verdict\":\"DEAD\"");
-
-                site.lab.powerOn("a");
-                site.awaitAllUp();
-                site.awaitReady("b", "a");
-                assertThat(site.must("b", "status")).contains("FAILED_OVER");
-                site.lab.freeze("b");
-                site.awaitServedBy("a");
-                site.lab.thaw("b");
-                assertThat(site.must("a", "status")).contains("AUTO-FAILOVER-STOPPED");
-                site.needNothingLost(client);
-            }
-            // The setting needs every member, and b restarts its actor system before it rejoins.
-            site.awaitAllUp();
-            site.sfo.awaitDone("a", ServedGroup.LIMIT, ON.split(" "));
-            assertThat(site.must("a", "status")).doesNotContain("AUTO-FAILOVER-STOPPED");
-        }
+    private void assertNoFailover(long generation, int seconds) {
+        holdsFor(
+                Duration.ofSeconds(seconds),
+                "no failover starts",
+                () -> b.sfo.status().generation() == generation);
     }
 }

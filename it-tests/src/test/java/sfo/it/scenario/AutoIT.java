@@ -2,352 +2,244 @@ package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
-import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.parallel.ExecutionMode.CONCURRENT;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
-import java.util.NavigableMap;
-import java.util.NavigableSet;
-import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Execution;
 import sfo.agent.lab.HostDump;
-import sfo.agent.lab.Lab;
-import sfo.agent.lab.NamespaceLab;
-import sfo.agent.lab.Sfo;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.Unchecked;
+import sfo.it.cluster.Wait;
 import sfo.it.harness.BitRot;
-import sfo.it.harness.Labs;
-import sfo.ops.api.Call;
+import sfo.it.harness.Reply;
 import sfo.ops.exec.Exec;
-import sfo.protocol.json.Json;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
-/** Auto-services on a mirrored btrfs: made, run, cut off by a failover, gone on with at the survivor, given back. */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Timeout(600)
+/** Auto-services on a mirrored btrfs volume, through failovers, undos and agent crashes. */
 @HostTest
 @LongTest
-class AutoIT {
-    private static final Duration LIMIT = Duration.ofSeconds(90);
-    private static final String VOLUME = "/srv/sfo/demo/tank";
+@Execution(CONCURRENT)
+class AutoIT extends Scenario {
+    private static final String IN_DATA = "cd " + TANK + "/data; ";
 
-    private final Exec exec = new Exec();
-    private NamespaceLab lab;
-    private Sfo sfo;
-    private Path archive;
-
-    @BeforeAll
-    void aServes() throws Exception {
-        Labs.assumePossible("rsync", "btrfs", "mkfs.btrfs");
-        lab = NamespaceLab.make(false);
-        sfo = new Sfo(lab);
-        archive = Files.createDirectories(lab.folder().resolve("archive"));
-        for (String appliance : Lab.APPLIANCES) {
-            lab.powerOn(appliance);
-        }
-        sfo.createGroup(LIMIT);
-        onA("cdp create demo/tank --size 160M --fs btrfs");
-        sfo.awaitMirrors("a", "b", LIMIT);
-    }
-
-    @AfterAll
-    void end() {
-        if (lab != null) {
-            lab.close();
-            assertThat(lab.folder()).doesNotExist();
-        }
-    }
-
-    private void onA(String words) throws IOException {
-        sfo.must("a", words.split(" "));
-    }
-
-    private String inside(String appliance, String script) throws Exception {
-        return exec.need(Call.within(Duration.ofSeconds(20)), lab.inside(appliance, List.of("sh", "-c", script)), "");
-    }
-
-    private JsonNode service(String appliance, String name) throws IOException {
-        return Json.MAPPER.readTree(sfo.must(appliance, "auto", "show", "demo", name, "--json"));
-    }
-
-    private static String outcomes(JsonNode service) {
-        StringBuilder all = new StringBuilder();
-        service.path("runs")
-                .forEach(run -> all.append(run.path("appliance").asText())
-                        .append(' ')
-                        .append(run.path("outcome").asText())
-                        .append('\n'));
-        return all.toString();
+    @BeforeEach
+    void serveABtrfsVolume() {
+        serve(localServers().withoutVolume().tools("rsync", "btrfs", "mkfs.btrfs"));
+        a.sfo.must("cdp create demo/tank --size 160M --fs btrfs");
+        cluster.awaitReady(a);
     }
 
     @Test
-    void servicesGoOnAtTheSurvivorWithTheirHistoryAndComeBackAndFilesMoveOnce() throws Exception {
-        NavigableMap<String, NavigableSet<String>> before = lab.dump("b");
-        onA("auto create demo nightly --snap --volume tank --at @monthly --zone UTC --keep 2");
-        onA("auto create demo weekly --scrub --volume tank --at @monthly");
-        onA("auto create demo cold --tier --volume tank --at @monthly --path data --older-than 30 --to " + archive);
-        onA("auto create demo offsite --sync --volume tank --at @monthly --to rsync://10.77.0.12/copy");
-        onA("auto create demo home --sync --volume tank --at @hourly --to a:/srv/copy");
-        inside(
-                "a",
-                "cd " + VOLUME + "/data && echo old >old && touch -d 2020-01-01 old && echo young >young && sync -f .");
-        assertThat(sfo.must("b", "plan", Lab.GROUP)).contains("Start 5 auto-services");
+    void servicesFollowTheGroupWithTheirHistoryAndMoveEachFileOnce() {
+        var before = b.dump();
+        Path archive = directory("archive");
+        createMonthly("nightly --snap --zone UTC --keep 2");
+        createMonthly("weekly --scrub");
+        createMonthly("cold --tier --path data --older-than 30 --to " + archive);
+        createMonthly("offsite --sync --to rsync://10.77.0.12/copy");
+        a.sfo.must("auto create demo home --sync --volume tank --at @hourly --to a:/srv/copy");
+        a.sh(IN_DATA + "echo old >old; touch -d 2020-01-01 old; echo young >young; sync -f .");
+        assertThat(b.sfo.text("plan demo")).contains("Start 5 auto-services");
 
-        onA("auto run demo nightly");
-        assertThat(ran("a", "weekly")).contains("no error", "identical on a and b (checksums of 160 chunks compared)");
-        whatADiskChangedByItselfIsFoundAndCopiedAgain();
-        assertThat(ran("a", "cold")).contains("1 files moved, 4 bytes");
+        run(a, "nightly");
+        assertScrubFindsDamageUntilAResync();
+        assertThat(run(a, "cold")).contains("1 files moved, 4 bytes");
         assertThat(archive.resolve("old")).hasContent("old");
-        assertThat(inside("a", "ls " + VOLUME + "/data").strip()).isEqualTo("young");
-        // no rsync daemon there: it fails, which is shown, and stops nothing
-        Exec.Output failed = lab.sfo("a", LIMIT, List.of("auto", "run", "offsite"));
-        assertThat(failed.exit()).as("%s", failed).isEqualTo(5);
-        assertThat(sfo.must("a", "status")).contains("AUTO-FAILED", "auto-service offsite failed");
-        assertThat(service("b", "nightly").path("state").asText()).isEqualTo("ELSEWHERE");
+        assertThat(a.sh(IN_DATA + "ls")).isEqualTo("young\n");
+        a.sfo.expect(5, "auto run offsite"); // No rsync daemon listens there.
+        assertThat(a.sfo.text("status")).contains("AUTO-FAILED", "auto-service offsite failed");
+        assertThat(service(b, "nightly").path("state").asText()).isEqualTo("ELSEWHERE");
 
-        lab.cutPower("a");
-        sfo.must("b", "failover", Lab.GROUP, "--reason", "a lost its power");
-        awaitWaiting("b", "weekly");
-        awaitWaiting("b", "cold");
-        awaitWaiting("b", "nightly");
-        JsonNode nightly = service("b", "nightly");
-        assertThat(outcomes(nightly)).isEqualTo("a DONE\n");
-        assertThat(nightly.path("next").asText()).endsWith("-01T00:00:00Z");
-        assertThat(outcomes(service("b", "offsite"))).isEqualTo("a FAILED\n");
-        // it points at the dead one, which a hello finds out
-        awaitState("b", "home", "SUSPENDED");
-        assertThat(sfo.must("b", "status")).contains("AUTO-SUSPENDED", "auto-service home is suspended");
-        ran("b", "nightly");
-        ran("b", "nightly");
-        assertThat(outcomes(service("b", "nightly"))).isEqualTo("b DONE\nb DONE\na DONE\n");
-        assertThat(inside("b", "cd " + VOLUME + "/.snapshots && ls -d nightly-*")
-                        .lines())
-                .as("at most 2")
-                .hasSize(2);
-        assertThat(inside("b", "cat " + VOLUME + "/.snapshots/nightly-*/data/young"))
-                .isEqualTo("young\nyoung\n");
-        assertThat(ran("b", "cold")).contains("0 files moved");
+        cluster.failOverTo(b);
+        awaitState(b, "WAITING", "weekly", "cold", "nightly");
+        assertThat(outcomes(b, "nightly")).containsExactly("a DONE");
+        assertThat(service(b, "nightly").path("next").asText()).endsWith("-01T00:00:00Z");
+        assertThat(outcomes(b, "offsite")).containsExactly("a FAILED");
+        awaitState(b, "SUSPENDED", "home"); // Its destination is the failed appliance.
+        assertThat(b.sfo.text("status")).contains("AUTO-SUSPENDED", "auto-service home is suspended");
+        run(b, "nightly");
+        run(b, "nightly");
+        assertThat(outcomes(b, "nightly")).containsExactly("b DONE", "b DONE", "a DONE");
+        String snapshots = TANK + "/.snapshots/nightly-*";
+        assertThat(b.sh("ls -d " + snapshots)).hasLineCount(2);
+        assertThat(b.sh("cat " + snapshots + "/data/young")).isEqualTo("young\nyoung\n");
+        assertThat(run(b, "cold")).contains("0 files moved");
 
-        lab.powerOn("a");
-        sfo.awaitMirrors("b", "a", LIMIT);
-        sfo.awaitDone("b", LIMIT, "undo", Lab.GROUP, "--dry-run");
-        sfo.must("b", "undo", Lab.GROUP);
-        sfo.awaitMirrors("a", "b", LIMIT);
-        awaitWaiting("a", "nightly");
-        assertThat(outcomes(service("a", "nightly"))).isEqualTo("b DONE\nb DONE\na DONE\n");
-        awaitWaiting("a", "home");
-        assertThat(ran("a", "cold")).contains("0 files moved");
-        assertThat(HostDump.differences(before, lab.dump("b"))).isEmpty();
-        onA("auto destroy demo nightly -y");
-        assertThat(inside("a", "cd " + VOLUME + "/.snapshots && ls -d nightly-*")
-                        .lines())
-                .hasSize(2);
+        cluster.failBack(b);
+        awaitState(a, "WAITING", "nightly", "home", "cold");
+        assertThat(outcomes(a, "nightly")).containsExactly("b DONE", "b DONE", "a DONE");
+        assertThat(run(a, "cold")).contains("0 files moved");
+        assertThat(HostDump.differences(before, b.dump())).isEmpty();
+        a.sfo.must("auto destroy demo nightly -y");
+        assertThat(a.sh("ls -d " + snapshots)).hasLineCount(2);
     }
 
-    private void whatADiskChangedByItselfIsFoundAndCopiedAgain() throws Exception {
-        Path replica = lab.folder().resolve("b/data/mirror/volumes/demo/tank.img");
-        inside("b", BitRot.of("printf rot | dd of=" + replica + " bs=1M seek=150 conv=notrunc"));
-        Exec.Output different = lab.sfo("a", LIMIT, List.of("auto", "run", "demo", "weekly"));
-        assertThat(different.exit()).as("%s", different).isEqualTo(5);
-        assertThat(said(different)).contains("1 blocks differ, at byte 157286400", "sfo cdp resync tank");
-        onA("cdp resync tank -y");
-        // until it is up to date again the sides can't be compared
-        await().atMost(LIMIT)
-                .ignoreExceptions()
-                .untilAsserted(() -> assertThat(ran("a", "weekly")).contains("identical on a and b"));
+    private void assertScrubFindsDamageUntilAResync() {
+        assertThat(run(a, "weekly")).contains("no error", "identical on a and b (checksums of 160 chunks compared)");
+        Path replica = b.data().resolve("mirror/volumes/demo/tank.img");
+        b.sh(BitRot.of("printf rot | dd of=" + replica + " bs=1M seek=150 conv=notrunc"));
+        assertThat(a.sfo.expect(5, "auto run weekly").out())
+                .contains("1 blocks differ, at byte 157286400", "sfo cdp resync tank");
+        a.sfo.must("cdp resync tank -y");
+        cluster.awaitReady(a);
+        assertThat(run(a, "weekly")).contains("identical on a and b");
     }
 
     @Test
-    void whateverEndsInTheMidstOfARunLosesNothingAndItIsSaid() throws Exception {
-        Path vault = Files.createDirectories(archive.resolve("vault"));
-        Path moved = Files.createDirectories(archive.resolve("moved"));
-        onA("auto create demo h-snap --snap --volume tank --at @monthly --keep 2");
-        onA("auto create demo h-scrub --scrub --volume tank --at @monthly");
-        onA("auto create demo h-sync --sync --volume tank --at @monthly --path data --delete --to " + vault);
-        onA("auto create demo h-tier --tier --volume tank --at @monthly --path data --pattern *.bin --to " + moved);
-        inside(
-                "a",
-                "cd " + VOLUME
-                        + "/data && for i in $(seq 40); do head -c 256K /dev/urandom >$i.bin; done && sync -f .");
-        inside("a", "cd " + VOLUME + "/data && sha256sum *.bin >" + archive.resolve("sums"));
-        long seed = System.nanoTime();
-        System.out.println("seed " + seed);
-        Random random = new Random(seed);
-        for (String name : List.of("h-snap", "h-scrub", "h-sync", "h-tier", "h-sync", "h-tier")) {
-            CompletableFuture<Exec.Output> cutOff = running("a", name);
-            await().pollDelay(Duration.ofMillis(200 + random.nextInt(600))).until(() -> true);
-            lab.killAgent("a");
-            cutOff.join();
-            lab.startAgent("a");
-            sfo.awaitMirrors("a", "b", LIMIT);
-            awaitWaiting("a", name);
-            assertThat(outcomes(service("a", name))).as(name).doesNotContain("RUNNING", "FAILED");
-            if (!name.equals("h-tier")) {
-                onA("auto run demo " + name);
+    void interruptedRunsLoseNothingAndFailuresAreReported() throws InterruptedException {
+        Path vault = directory("vault");
+        Path moved = directory("moved");
+        String compareWithVault = IN_DATA + "diff -r -x .sfo . " + vault;
+        createMonthly("snap --snap --keep 2");
+        createMonthly("scrub --scrub");
+        createMonthly("sync --sync --path data --delete --to " + vault);
+        createMonthly("tier --tier --path data --pattern *.bin --to " + moved);
+        a.sh(IN_DATA + "for i in $(seq 40); do head -c 256K /dev/urandom >$i.bin; done; sync -f .");
+        String sums = a.sh(IN_DATA + "sha256sum *.bin");
+
+        for (String name : List.of("snap", "scrub", "sync", "tier", "sync", "tier")) {
+            long moment = ThreadLocalRandom.current().nextLong(600);
+            System.out.println("killing the agent " + moment + " ms into " + name);
+            CompletableFuture<Reply> interrupted = a.sfo.begin("auto run " + name);
+            TimeUnit.MILLISECONDS.sleep(moment);
+            a.killAgent();
+            interrupted.join();
+            a.start();
+            cluster.awaitMirrors(a, b);
+            awaitState(a, "WAITING", name);
+            assertThat(outcomes(a, name)).as(name).doesNotContain("a RUNNING", "a FAILED");
+            if (!name.equals("tier")) {
+                run(a, name);
             }
-            if (name.equals("h-sync")) {
-                assertThat(inside("a", "diff -r -x .sfo " + VOLUME + "/data " + vault))
-                        .isEmpty();
+            if (name.equals("sync")) {
+                a.sh(compareWithVault);
             }
         }
-        onA("auto run demo h-tier");
-        inside("a", "cd " + moved + " && sha256sum --check --quiet " + archive.resolve("sums"));
-        assertThat(inside("a", "ls " + VOLUME + "/data")).doesNotContain(".bin");
+        run(a, "tier");
+        assertThat(a.sh("cd " + moved + "; sha256sum *.bin")).isEqualTo(sums);
+        assertThat(a.sh(IN_DATA + "ls")).doesNotContain(".bin");
 
-        // a history that nobody can read
-        inside("a", "echo garbage >" + VOLUME + "/.sfo/auto/h-snap.json");
-        lab.killAgent("a");
-        lab.startAgent("a");
-        sfo.await("a", "it is said", LIMIT, status -> status.toString().contains("AUTO-NOT-RESUMED"));
-        inside("a", "rm " + VOLUME + "/.sfo/auto/h-snap.json");
-        sfo.awaitMirrors("a", "b", LIMIT);
-        awaitWaiting("a", "h-snap");
-        // what it points at is gone
-        inside("a", "rm -r " + vault);
-        Exec.Output gone = lab.sfo("a", LIMIT, List.of("auto", "run", "h-sync"));
-        assertThat(gone.exit()).as("%s", gone).isEqualTo(5);
-        assertThat(said(gone)).contains("is not a directory");
-        assertThat(sfo.must("a", "status")).contains("auto-service h-sync failed");
+        String history = TANK + "/.sfo/auto/snap.json";
+        a.sh("echo garbage >" + history);
+        a.killAgent();
+        a.start();
+        a.sfo.awaitReason("AUTO-NOT-RESUMED");
+        a.sh("rm " + history);
+        cluster.awaitReady(a);
+        awaitState(a, "WAITING", "snap");
 
-        // an undo does not wait for a run, nor fail for one
-        Files.createDirectories(vault);
-        lab.cutPower("a");
-        sfo.must("b", "failover", Lab.GROUP, "--reason", "a lost its power");
-        lab.powerOn("a");
-        sfo.awaitMirrors("b", "a", LIMIT);
-        awaitWaiting("b", "h-sync");
-        assertThat(inside("b", "ls " + VOLUME + "/data"))
-                .as("moved files stay away")
-                .doesNotContain(".bin");
-        inside(
-                "b",
-                "cd " + VOLUME
-                        + "/data && for i in $(seq 15); do head -c 256K /dev/urandom >$i.new; done && sync -f .");
-        sfo.awaitDone("b", LIMIT, "undo", Lab.GROUP, "--dry-run");
-        CompletableFuture<Exec.Output> cutOff = running("b", "h-sync");
-        sfo.must("b", "undo", Lab.GROUP);
-        cutOff.join();
-        sfo.awaitMirrors("a", "b", LIMIT);
-        awaitWaiting("a", "h-sync");
-        onA("auto run demo h-sync");
-        assertThat(inside("a", "diff -r -x .sfo " + VOLUME + "/data " + vault)).isEmpty();
-        // a volume that is full, at the end: so small a btrfs stays short of room afterwards
-        inside(
-                "a",
-                "cd " + VOLUME
-                        + "/data && head -c 1M /dev/urandom >room.bin; dd if=/dev/zero of=fill bs=1M; sync -f . || true");
-        Exec.Output made = lab.sfo("a", LIMIT, List.of("auto", "run", "h-tier"));
-        assertThat(said(made)).contains("1 files moved, 1048576 bytes");
-        inside("a", "rm " + VOLUME + "/data/fill");
-        for (String name : List.of("h-snap", "h-scrub", "h-sync", "h-tier")) {
-            onA("auto destroy demo " + name + " -y");
-        }
+        a.sh("rm -r " + vault);
+        assertThat(a.sfo.expect(5, "auto run sync").out()).contains("is not a directory");
+        assertThat(a.sfo.text("status")).contains("auto-service sync failed");
+        a.sh("mkdir " + vault);
+
+        // A run neither delays an undo nor makes it fail.
+        cluster.failOverTo(b);
+        a.start();
+        cluster.awaitMirrors(b, a);
+        awaitState(b, "WAITING", "sync");
+        assertThat(b.sh(IN_DATA + "ls")).doesNotContain(".bin");
+        b.sh(IN_DATA + "for i in $(seq 15); do head -c 256K /dev/urandom >$i.new; done; sync -f .");
+        b.sfo.awaitDryRun("undo demo");
+        CompletableFuture<Reply> interrupted = b.sfo.begin("auto run sync");
+        b.sfo.must("undo demo");
+        interrupted.join();
+        cluster.awaitMirrors(a, b);
+        awaitState(a, "WAITING", "sync");
+        run(a, "sync");
+        a.sh(compareWithVault);
+
+        // This comes last, because so small a btrfs stays short of space once it has been full.
+        a.sh(IN_DATA + "head -c 1M /dev/urandom >room.bin; dd if=/dev/zero of=fill bs=1M || sync -f . || :");
+        assertThat(a.sfo.run("auto run tier").out()).contains("1 files moved, 1048576 bytes");
+        a.sh(IN_DATA + "rm fill");
+        List.of("snap", "scrub", "sync", "tier").forEach(name -> a.sfo.must("auto destroy demo -y " + name));
     }
 
-    /** The other appliance is where many will copy to; when it takes over, the copy is its own. */
+    /** The destination is the standby, which copies to itself after a failover. */
     @Test
-    void copiesBySshGoOnFromTheLastSnapshotOnBothSidesWhoeverHoldsTheGroup() throws Exception {
+    void copiesOverSshStayIncrementalAfterAFailoverAndAnUndo() {
         assumeThat(Exec.find("sshd")).as("sshd").isPresent();
-        Path ssh = Files.createDirectories(lab.folder().resolve("ssh"));
-        Path copy = Files.createDirectories(lab.folder().resolve("copy"));
-        Path back = Files.createDirectories(lab.folder().resolve("back"));
-        inside("a", "cd " + ssh + " && for k in key host; do ssh-keygen -q -t ed25519 -N '' -f $k; done");
-        Files.writeString(ssh.resolve("client"), """
-                Host *
-                  IdentityFile %1$s/key
-                  UserKnownHostsFile %1$s/known
-                  StrictHostKeyChecking accept-new
-                """.formatted(ssh));
-        inside("a", "mount --bind " + ssh + "/client /etc/ssh/ssh_config");
-        inside("b", "mount --bind " + ssh + "/client /etc/ssh/ssh_config");
-        inside(
-                "b",
-                "mkdir -p /run/sshd && /usr/sbin/sshd -f /dev/null -h " + ssh + "/host -o PidFile=" + ssh
-                        + "/pid -o StrictModes=no" + " -o AuthorizedKeysFile=" + ssh + "/key.pub");
-        inside(
-                "b",
-                "truncate -s 200M " + ssh + "/disk && mkfs.btrfs -q " + ssh + "/disk && mount -o loop " + ssh + "/disk "
-                        + back);
-        onA("auto create demo s-files --sync --volume tank --path data --at @monthly --to root@10.77.0.12:" + copy);
-        onA("auto create demo s-stream --sync --volume tank --at @monthly --keep 2 --to btrfs://root@10.77.0.12"
-                + back);
-        inside("a", "cd " + VOLUME + "/data && echo one >one && sync -f .");
-        onA("auto run demo s-files");
-        assertThat(copy.resolve("one")).hasContent("one");
-        assertThat(ran("a", "s-stream")).contains("full copy");
-        assertThat(inside("b", "cat " + back + "/s-stream-*/data/one")).isEqualTo("one\n");
-        inside("a", "echo two >" + VOLUME + "/data/two");
-        assertThat(ran("a", "s-stream")).contains("incremental since s-stream-");
+        Path ssh = directory("ssh");
+        Path files = directory("files");
+        Path streams = directory("streams");
+        b.sh("""
+                cd %s; for key in key host; do ssh-keygen -q -t ed25519 -N '' -f $key; done
+                { echo IdentityFile $PWD/key; echo UserKnownHostsFile $PWD/known; echo StrictHostKeyChecking accept-new; } >client
+                mkdir -p /run/sshd
+                /usr/sbin/sshd -f /dev/null -h $PWD/host -o PidFile=$PWD/pid -o StrictModes=no -o AuthorizedKeysFile=$PWD/key.pub
+                truncate -s 200M disk; mkfs.btrfs -q disk; mount -o loop disk %s
+                """.formatted(ssh, streams));
+        String configureClient = "mount --bind " + ssh + "/client /etc/ssh/ssh_config";
+        cluster.members().forEach(member -> member.sh(configureClient));
+        createMonthly("files --sync --path data --to root@10.77.0.12:" + files);
+        createMonthly("stream --sync --keep 2 --to btrfs://root@10.77.0.12" + streams);
 
-        lab.cutPower("a");
-        sfo.must("b", "failover", Lab.GROUP, "--reason", "a lost its power");
-        awaitWaiting("b", "s-stream");
-        inside("b", "echo three >" + VOLUME + "/data/three");
-        assertThat(ran("b", "s-stream")).contains("incremental since s-stream-", "removed from the destination");
-        assertThat(inside("b", "ls " + back).lines()).as("at most 2").hasSize(2);
-        assertThat(inside("b", "cat " + back + "/s-stream-*/data/three")).isEqualTo("three\n");
+        a.sh(IN_DATA + "echo one >one; sync -f .");
+        run(a, "files");
+        assertThat(files.resolve("one")).hasContent("one");
+        assertThat(run(a, "stream")).contains("full copy");
+        assertThat(b.sh("cat " + streams + "/stream-*/data/one")).isEqualTo("one\n");
+        a.sh(IN_DATA + "echo two >two");
+        assertThat(run(a, "stream")).contains("incremental since stream-");
 
-        lab.powerOn("a");
-        sfo.awaitMirrors("b", "a", LIMIT);
-        sfo.awaitDone("b", LIMIT, "undo", Lab.GROUP, "--dry-run");
-        sfo.must("b", "undo", Lab.GROUP);
-        sfo.awaitMirrors("a", "b", LIMIT);
-        awaitWaiting("a", "s-stream");
-        inside("a", "mount --bind " + ssh + "/client /etc/ssh/ssh_config");
-        assertThat(ran("a", "s-stream")).contains("incremental since s-stream-");
-        inside("b", "umount " + back + " && kill $(cat " + ssh + "/pid)");
-        Exec.Output gone = lab.sfo("a", LIMIT, List.of("auto", "run", "s-stream"));
-        assertThat(gone.exit()).as("%s", gone).isEqualTo(5);
-        for (String name : List.of("s-files", "s-stream")) {
-            onA("auto destroy demo " + name + " -y");
+        cluster.failOverTo(b);
+        awaitState(b, "WAITING", "stream");
+        b.sh(IN_DATA + "echo three >three");
+        assertThat(run(b, "stream")).contains("incremental since stream-", "removed from the destination");
+        assertThat(b.sh("ls " + streams)).hasLineCount(2);
+        assertThat(b.sh("cat " + streams + "/stream-*/data/three")).isEqualTo("three\n");
+
+        cluster.failBack(b);
+        awaitState(a, "WAITING", "stream");
+        a.sh(configureClient);
+        assertThat(run(a, "stream")).contains("incremental since stream-");
+        b.sh("umount " + streams + "; kill $(cat " + ssh + "/pid)");
+        a.sfo.expect(5, "auto run stream");
+        a.sfo.must("auto destroy demo stream -y");
+    }
+
+    private Path directory(String name) {
+        return Unchecked.get(() -> Files.createDirectory(cluster.folder().resolve(name)));
+    }
+
+    private void createMonthly(String nameAndOptions) {
+        a.sfo.must("auto create demo " + nameAndOptions + " --volume tank --at @monthly");
+    }
+
+    private static String run(Node node, String name) {
+        return node.sfo.must("auto run demo", name).text();
+    }
+
+    private static JsonNode service(Node node, String name) {
+        return node.sfo.must("auto show demo", name).json();
+    }
+
+    private static Stream<String> outcomes(Node node, String name) {
+        return service(node, name)
+                .path("runs")
+                .valueStream()
+                .map(run -> run.path("appliance").asText() + " "
+                        + run.path("outcome").asText());
+    }
+
+    private static void awaitState(Node node, String state, String... names) {
+        for (String name : names) {
+            Wait.until(
+                    name + " is " + state,
+                    () -> node.sfo.run("auto show demo", name),
+                    reply -> reply.json().path("state").asText().equals(state));
         }
-        inside("a", "cd " + VOLUME + "/data && rm one two three");
-    }
-
-    /** What a run that went well says. */
-    private String ran(String appliance, String name) throws IOException {
-        return Json.MAPPER
-                .readTree(sfo.must(appliance, "auto", "run", "demo", name, "--json"))
-                .path("text")
-                .asText();
-    }
-
-    /** Whatever the width of its terminal. */
-    private static String said(Exec.Output output) {
-        return (output.out() + output.err()).replaceAll("\\s+", " ");
-    }
-
-    private CompletableFuture<Exec.Output> running(String appliance, String name) {
-        return CompletableFuture.supplyAsync(() -> {
-            try {
-                return lab.sfo(appliance, LIMIT, List.of("auto", "run", name));
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        });
-    }
-
-    private void awaitWaiting(String appliance, String name) throws IOException {
-        awaitState(appliance, name, "WAITING");
-    }
-
-    private void awaitState(String appliance, String name, String state) throws IOException {
-        sfo.await(appliance, name + " is " + state, LIMIT, s -> {
-            try {
-                return service(appliance, name).path("state").asText().equals(state);
-            } catch (IOException e) {
-                return false;
-            }
-        });
     }
 }

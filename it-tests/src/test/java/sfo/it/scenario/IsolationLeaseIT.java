@@ -1,71 +1,105 @@
 package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static sfo.testing.Invariants.holdsFor;
 
+import java.time.Duration;
 import java.time.Instant;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import sfo.agent.lab.Capture;
-import sfo.agent.lab.Lab;
-import sfo.it.harness.Speakers;
-import sfo.ops.exec.Exec;
+import sfo.it.cluster.Cluster;
+import sfo.it.cluster.ClusterSpec;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.host.AddressWatch;
+import sfo.it.cluster.host.Journals;
+import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
-/** I1 for two members that are cut apart on every channel, whatever becomes of the holder's agent meanwhile. */
+/** The lease silences an isolated active appliance before its peer takes over, whatever happens to its agent. */
 @Tag("I1")
-class IsolationLeaseIT extends LeaseStories {
-    IsolationLeaseIT() {
-        super(Lab.APPLIANCES, "--member a --member b --nic a=eth0 --nic b=eth0");
+@HostTest
+class IsolationLeaseIT extends Scenario {
+    static ClusterSpec leased() {
+        return localServers().tools("nft", "tcpdump", "ping").withoutVolume().group("--lease 5");
+    }
+
+    /** Isolates a, whose group keeps trying to send, and checks that no such frame leaves it once b serves. */
+    static void failOverFromIsolated(Cluster cluster, Runnable afterIsolation) {
+        Node a = cluster.node("a");
+        Node b = cluster.node("b");
+        AddressWatch watch = AddressWatch.start(cluster);
+        a.spawn("exec ip netns exec sfo-demo ping -b -i 0.2 10.77.0.255");
+        until("a uses the address", () -> watch.times(a).size() > 10);
+        cluster.network().isolate(a);
+        Instant cut = Instant.now();
+        afterIsolation.run();
+
+        b.sfo.must("failover demo");
+        Instant opened = Journals.lastIntent(b, "open.");
+        until("b uses the address", () -> !watch.times(b).isEmpty());
+        assertThat(watch.times(a)).as("frames during the rest of the lease").anyMatch(cut::isBefore);
+        holdsFor(
+                Duration.ofSeconds(1),
+                "a is silent",
+                () -> watch.times(a).stream().allMatch(opened::isAfter));
+        assertThat(a.sh("ip -n sfo-demo -br link show fo0")).contains("LOWER_UP");
+    }
+
+    /** An agent that returns before the others miss it is removed from the cluster a moment later. */
+    static void reconnect(Cluster cluster) {
+        int all = cluster.nodes().size();
+        cluster.node("b").sfo.await("a is unreachable", status -> status.membersUp() < all);
+        cluster.network().heal();
+    }
+
+    @BeforeEach
+    void serveWithALease() {
+        reuse(leased());
     }
 
     @Test
     @LongTest
-    void anAgentThatLivesOnBehindCutCables() throws Exception {
-        takenOverByBWhileAIsIsolated(() -> {});
-        home();
+    void anAgentThatKeepsRunning() {
+        failOverFromIsolated(cluster, () -> {});
+        reconnect(cluster);
+        cluster.failBack(b);
     }
 
     @Test
     @LongTest
-    void anAgentThatWasKilled() throws Exception {
-        takenOverByBWhileAIsIsolated(() -> lab.killAgent("a"));
-        lab.startAgent("a");
-        home();
+    void anAgentThatWasKilled() {
+        failOverFromIsolated(cluster, a::killAgent);
+        a.start();
+        reconnect(cluster);
+        cluster.failBack(b);
     }
 
     @Test
-    void anAgentThatIsFrozen() throws Exception {
-        takenOverByBWhileAIsIsolated(() -> {
-            for (String line :
-                    inside("a", "ps", "-e", "-o", "pid=,comm=").lines().toList()) {
-                String[] process = line.strip().split(" +", 2);
-                if (process[1].equals("java")) {
-                    inside("a", "kill", "-STOP", process[0]);
-                }
-            }
-        });
-        lab.thaw("a");
-        home();
+    void anAgentThatIsFrozen() {
+        failOverFromIsolated(cluster, () -> a.signalAgent("STOP"));
+        a.signalAgent("CONT");
+        reconnect(cluster);
+        cluster.failBack(b);
     }
 
-    /** Its giver cannot know whether it opened, and waits for the end of the permit and of the lease. */
+    /** The giver cannot know whether the receiver serves, and waits until the permit and the lease have expired. */
     @Test
     @LongTest
-    void oneThatWasGivenTheGroupBackJustBefore() throws Exception {
-        try (Capture capture = lab.capture(Speakers.FILTER)) {
-            Speakers speakers = speakers(capture);
-            takenOverByBWhileAIsIsolated(() -> {});
-            lab.join();
-            mayGoHome("b");
-            // with its first word that it has the address, before it can say so to b
-            lab.isolateAfter("a", "arp saddr ip " + Lab.ADDRESS + " arp daddr ip " + Lab.ADDRESS);
-            Exec.Output reply = type("b", "undo", Lab.GROUP);
-            assertThat(reply.exit()).as("%s", reply).isEqualTo(5);
-            assertThat(reply.out() + reply.err()).contains("run: sfo resume " + Lab.GROUP);
-            sfo.must("b", "resume", Lab.GROUP, "--reason", "a is off");
-            Instant open = Speakers.intended(lab.folder(), "b", "open.");
-            assertThat(speakers.times("a")).allMatch(open::isAfter);
-        }
-        home();
+    void aReceiverThatIsIsolatedAsItAnnouncesTheAddress() {
+        AddressWatch watch = AddressWatch.start(cluster);
+        failOverFromIsolated(cluster, () -> {});
+        reconnect(cluster);
+        cluster.awaitAllUp();
+        b.sfo.awaitDryRun("undo demo");
+
+        lan().isolateAfter(a, "arp saddr ip " + ADDRESS + " arp daddr ip " + ADDRESS);
+        cluster.expectRollbacks();
+        assertThat(b.sfo.expect(5, "undo demo").out()).contains("run: sfo resume demo");
+        b.sfo.must("resume demo --reason", "a is off");
+        assertThat(watch.times(a)).allMatch(Journals.lastIntent(b, "open.")::isAfter);
+        reconnect(cluster);
+        cluster.failBack(b);
     }
 }

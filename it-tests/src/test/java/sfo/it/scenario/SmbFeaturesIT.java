@@ -1,138 +1,64 @@
 package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
-import java.time.LocalDateTime;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import sfo.agent.lab.Lab;
-import sfo.agent.lab.NamespaceLab;
-import sfo.agent.lab.Sfo;
-import sfo.it.harness.Labs;
-import sfo.ops.api.Call;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.Wait;
+import sfo.it.cluster.client.StockClients;
 import sfo.ops.exec.Exec;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
 /** A Windows or Mac user's shares behave the same before and after a failover. */
-@Timeout(300)
 @HostTest
 @LongTest
-class SmbFeaturesIT {
-    private static final Duration LIMIT = Duration.ofMinutes(2);
-    private static final String ROOT = "/srv/sfo/demo/tank";
+class SmbFeaturesIT extends Scenario {
     private static final String TEAM = "Public Files";
-    private static final String OWNER = "daemon%secret";
-    private static final String OTHER = "bin%secret";
+    private static final String OWNER = "-Udaemon%secret";
+    private static final String OTHER = "-Ubin%secret";
+    private static final String DENIED = "NT_STATUS_ACCESS_DENIED";
+    private static final DateTimeFormatter VERSION =
+            DateTimeFormatter.ofPattern("'@GMT-'yyyy.MM.dd-HH.mm.ss").withZone(ZoneOffset.UTC);
 
-    private final Exec exec = new Exec();
-    private NamespaceLab lab;
-    private Sfo sfo;
+    private StockClients clients;
+
+    /** Waits until the file {@code report} has previous versions, and returns their names. */
+    static List<String> awaitVersions(StockClients clients, String share, String... options) {
+        String info = Wait.until(
+                "a previous version is listed",
+                () -> clients.smb(share, "allinfo report", options).out(),
+                text -> text.contains("@GMT"));
+        return info.lines().filter(line -> line.startsWith("@GMT")).toList();
+    }
 
     @BeforeEach
-    void aServesABtrfsVolume() throws Exception {
-        Labs.assumePossible("mkfs.btrfs", "smbcacls", "smbpasswd", "testparm");
-        lab = NamespaceLab.make(false);
-        sfo = new Sfo(lab);
-        for (String appliance : Lab.APPLIANCES) {
-            lab.boot(appliance);
-            // The appliances disagree about the time zone, which must not affect Previous Versions.
-            lab.startAgent(appliance, Map.of("TZ", appliance.equals("a") ? "Asia/Tokyo" : "America/Denver"));
-        }
-        sfo.createGroup(LIMIT);
-        sfo.must("a", "cdp", "create", "demo/tank", "--size", "256M", "--fs", "btrfs");
-        onA("cd " + ROOT + " && mkdir -p team backup homes/daemon && chown daemon team backup homes/daemon");
-    }
+    void createShares() throws IOException {
+        create(localServers().withoutVolume().tools("mkfs.btrfs", "smbcacls", "smbpasswd", "testparm"));
+        // The appliances disagree about the time zone, which must not affect Previous Versions.
+        a.agent.environment.put("TZ", "Asia/Tokyo");
+        b.agent.environment.put("TZ", "America/Denver");
+        cluster.serve();
+        clients = StockClients.of(cluster);
+        a.sfo.must("cdp create demo/tank --size 256M --fs btrfs");
+        a.sh("cd " + TANK + "; mkdir -p team backup homes/daemon; chown daemon team backup homes/daemon");
 
-    @AfterEach
-    void end() {
-        if (lab != null) {
-            lab.close();
-        }
-    }
-
-    @Test
-    void namesHomesAclsStreamsRecycleBinEncryptionAndPreviousVersionsSurvive() throws Exception {
-        createShares();
-        String local =
-                Files.writeString(lab.folder().resolve("first"), "first draft").toString();
-        String later = Files.writeString(lab.folder().resolve("second"), "second draft")
-                .toString();
-        assertThat(smb(
-                        TEAM,
-                        OWNER,
-                        "put " + local + " report; put " + local + " report:note; put " + local + " secret"))
-                .doesNotContain("NT_STATUS");
-        assertThat(smb("homes", OWNER, "put " + local + " mine")).doesNotContain("NT_STATUS");
-        assertThat(client("smbcacls", TEAM, OWNER, "secret", "--add", "ACL:bin:DENIED/0/FULL"))
-                .isBlank();
-        Instant before = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-        sfo.must(
-                "a",
-                "auto",
-                "create",
-                "demo",
-                "keep-20",
-                "--snap",
-                "--volume",
-                "tank",
-                "--at",
-                "0 3 1 1 *",
-                "--zone",
-                "Europe/Berlin",
-                "--keep",
-                "20");
-        sfo.must("a", "auto", "run", "keep-20");
-        await().atMost(LIMIT).until(() -> smb(TEAM, OWNER, "allinfo report").contains("@GMT"));
-        String version = versions().get(0);
-        assertThat(LocalDateTime.parse(version, DateTimeFormatter.ofPattern("'@GMT-'yyyy.MM.dd-HH.mm.ss"))
-                        .toInstant(ZoneOffset.UTC))
-                .isBetween(before, Instant.now());
-        assertThat(smb(TEAM, OWNER, "put " + later + " report; put " + local + " report:note"))
-                .doesNotContain("NT_STATUS");
-        clientsSeeEverything(version, "on-a");
-
-        sfo.awaitMirrors("a", "b", LIMIT);
-        onA("sync -f " + ROOT); // Samba does not flush extended attributes.
-        lab.cutPower("a");
-        sfo.must("b", "failover", Lab.GROUP, "--skip", "smb:old stuff");
-
-        clientsSeeEverything(version, "on-b");
-        assertThat(smb("old stuff", OWNER, "ls")).contains("NT_STATUS_BAD_NETWORK_NAME");
-    }
-
-    private void createShares() throws Exception {
-        sfo.must(
-                "a",
-                "share",
-                "create",
-                "demo",
-                TEAM,
-                "--smb",
-                "--path",
-                "team",
-                "--option",
-                "vfs objects=catia fruit streams_xattr acl_xattr recycle",
-                "--option",
-                "recycle:keeptree=yes");
-        sfo.must("a", "share", "set", "demo", TEAM, "--option", "comment=Bob's \"#1\"; 100% $free");
-        sfo.must("a", "share", "create", "demo", "old stuff", "--smb", "--path", "backup");
-        sfo.must("a", "share", "create", "demo", "gone $oon", "--smb", "--path", "backup");
-        sfo.must("a", "share", "destroy", "demo", "gone $oon", "-y");
-        Path old = Files.writeString(lab.folder().resolve("smb.conf"), """
+        String modules = "vfs objects=catia fruit streams_xattr acl_xattr recycle";
+        a.sfo.must("share create demo --smb --path team --option recycle:keeptree=yes --option", modules, TEAM);
+        a.sfo.must("share set demo", TEAM, "--option", "comment=Bob's \"#1\"; 100% $free");
+        a.sfo.must("share create demo --smb --path backup", "old stuff");
+        a.sfo.must("share create demo --smb --path backup", "gone $oon");
+        a.sfo.must("share destroy demo -y", "gone $oon");
+        Path old = Files.writeString(cluster.folder().resolve("smb.conf"), """
                 [homes]
                 path = /old/homes/%S
                 valid users = %S
@@ -143,59 +69,72 @@ class SmbFeaturesIT {
                 path = /old/backup
                 server smb encrypt = required
                 """);
-        sfo.must("a", "share", "import", "demo", old.toString(), "--root", "/old=tank", "-y");
-        assertThat(sfo.must("a", "share", "list"))
+        a.sfo.must("share import demo " + old + " --root /old=tank -y");
+        assertThat(a.sfo.text("share list"))
                 .contains(TEAM, "backup$", "homes/%S")
                 .doesNotContain("gone");
-        onA("for u in daemon bin; do printf 'secret\\nsecret\\n' | smbpasswd -c $(find /run "
-                + lab.folder().resolve("a") + " -path '*/demo/smb/smb.conf' | head -1) -s -a $u; done");
+        a.sh("""
+                conf=$(find /run %s -path '*/demo/smb/smb.conf' | head -1)
+                for user in daemon bin; do printf 'secret\\nsecret\\n' | smbpasswd -c $conf -s -a $user; done
+                """.formatted(a.home()));
     }
 
-    private void clientsSeeEverything(String version, String scratch) throws Exception {
-        assertThat(smb(TEAM, OTHER, "get report -")).contains("second draft");
-        assertThat(smb(TEAM, OTHER, "get secret -")).as("a deny entry").contains("NT_STATUS_ACCESS_DENIED");
-        assertThat(client("smbcacls", TEAM, OWNER, "secret")).contains("bin:DENIED");
-        assertThat(smb(TEAM, OWNER, "get report:note -")).as("a named stream").contains("first draft");
+    @Test
+    void namesHomesAclsStreamsRecycleBinEncryptionAndPreviousVersionsSurvive() {
+        client().sh("echo first draft >/run/first; echo second draft >/run/second");
+        asOwner(TEAM, "put /run/first report; put /run/first report:note; put /run/first secret");
+        asOwner("homes", "put /run/first mine");
+        assertThat(smbcacls("secret --add ACL:bin:DENIED/0/FULL")).isBlank();
 
-        assertThat(versions()).containsExactly(version);
-        assertThat(smb(TEAM, OWNER, "get " + version + "/report -")).contains("first draft");
-        assertThat(smb(TEAM, OWNER, "get " + version + "/report:note -")).contains("first draft");
-        assertThat(smb(TEAM, OTHER, "get " + version + "/secret -")).contains("NT_STATUS_ACCESS_DENIED");
-        assertThat(smb("daemon", OWNER, "get " + version + "/mine -")).contains("first draft");
+        Instant before = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+        a.sfo.must("auto create demo keep-20 --snap --volume tank --zone Europe/Berlin --keep 20 --at", "0 3 1 1 *");
+        a.sfo.must("auto run keep-20");
+        String version = awaitVersions(clients, TEAM, OWNER).get(0);
+        assertThat(Instant.from(VERSION.parse(version))).isBetween(before, Instant.now());
+        asOwner(TEAM, "put /run/second report; put /run/first report:note");
+        assertEveryFeatureWorks(version, "on-a");
 
-        smb(TEAM, OWNER, "put " + lab.folder().resolve("first") + " " + scratch + "; del " + scratch);
-        assertThat(smb(TEAM, OWNER, "get .recycle/" + scratch + " -")).contains("first draft");
+        cluster.awaitMirrors(a, b);
+        a.sh("sync -f " + TANK); // Samba does not flush extended attributes.
+        cluster.failOverTo(b, "--skip", "smb:old stuff");
+        assertEveryFeatureWorks(version, "on-b");
+        assertThat(clients.smbError("old stuff", "ls", OWNER)).contains("NT_STATUS_BAD_NETWORK_NAME");
+    }
 
-        assertThat(smb("daemon", OWNER, "get mine -")).contains("first draft");
-        assertThat(smb("daemon", OTHER, "get mine -")).contains("NT_STATUS_ACCESS_DENIED");
+    private void assertEveryFeatureWorks(String version, String scratch) {
+        assertThat(read(TEAM, OTHER, "report")).contains("second draft");
+        assertThat(read(TEAM, OTHER, "secret")).as("a deny entry").contains(DENIED);
+        assertThat(smbcacls("secret")).contains("bin:DENIED");
+        assertThat(read(TEAM, OWNER, "report:note")).as("a named stream").contains("first draft");
 
-        assertThat(smb("Büro 資料", OWNER, "get report -")).contains("second draft");
-        assertThat(smb("backup$", OWNER, "ls")).contains("blocks available");
-        assertThat(client("smbclient", "backup$", OWNER, "-m", "SMB2", "-c", "ls"))
+        assertThat(read(TEAM, OWNER, version + "/report")).contains("first draft");
+        assertThat(read(TEAM, OWNER, version + "/report:note")).contains("first draft");
+        assertThat(read(TEAM, OTHER, version + "/secret")).contains(DENIED);
+        assertThat(read("daemon", OWNER, version + "/mine")).contains("first draft");
+        assertThat(awaitVersions(clients, TEAM, OWNER)).containsExactly(version);
+
+        asOwner(TEAM, "put /run/first " + scratch + "; del " + scratch);
+        assertThat(read(TEAM, OWNER, ".recycle/" + scratch)).contains("first draft");
+        assertThat(read("daemon", OWNER, "mine")).contains("first draft");
+        assertThat(read("daemon", OTHER, "mine")).contains(DENIED);
+        assertThat(read("Büro 資料", OWNER, "report")).contains("second draft");
+        asOwner("backup$", "ls");
+        assertThat(clients.smbError("backup$", "ls", OWNER, "-mSMB2"))
                 .as("without encryption")
-                .contains("NT_STATUS_ACCESS_DENIED");
+                .contains(DENIED);
     }
 
-    private List<String> versions() throws Exception {
-        return smb(TEAM, OWNER, "allinfo report")
-                .lines()
-                .filter(line -> line.startsWith("@GMT"))
-                .toList();
+    private void asOwner(String share, String commands) {
+        assertThat(clients.smbError(share, commands, OWNER)).isEmpty();
     }
 
-    private String smb(String share, String user, String commands) throws Exception {
-        return client("smbclient", share, user, "-c", commands);
-    }
-
-    private String client(String program, String share, String user, String... arguments) throws Exception {
-        List<String> argv = new ArrayList<>(
-                List.of(program, "--configfile=/dev/null", "-U", user, "//" + Lab.ADDRESS + "/" + share));
-        argv.addAll(List.of(arguments));
-        Exec.Output output = exec.run(Call.within(LIMIT), lab.atClient(argv), "");
+    private String read(String share, String user, String file) {
+        Exec.Output output = clients.smb(share, "get " + file + " -", user);
         return output.out() + output.err();
     }
 
-    private void onA(String script) throws Exception {
-        exec.need(Call.within(LIMIT), lab.inside("a", List.of("sh", "-ec", script)), "");
+    private String smbcacls(String arguments) {
+        return client().sh(
+                        "smbcacls --configfile=/dev/null %s '//%s/%s' %s".formatted(OWNER, ADDRESS, TEAM, arguments));
     }
 }

@@ -1,21 +1,21 @@
 package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static sfo.it.scenario.FailingStorageIT.awaitHealthy;
+import static org.junit.jupiter.api.parallel.ExecutionMode.CONCURRENT;
 
-import java.time.Duration;
-import org.junit.jupiter.api.BeforeAll;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import sfo.agent.lab.Workload;
-import sfo.it.bench.ServedGroup;
-import sfo.it.bench.SickSite;
-import sfo.it.bench.SickSite.Injury;
-import sfo.it.harness.Labs;
-import sfo.protocol.control.ExitCode;
+import sfo.it.cluster.Fault;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.RunningClient;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.host.Health;
+import sfo.it.harness.Reply;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
@@ -24,76 +24,65 @@ import sfo.testing.LongTest;
 @Tag("I4")
 @HostTest
 @LongTest
-@Timeout(500)
-class StorageFailsDuringMoveIT {
+@Execution(CONCURRENT)
+class StorageFailsDuringMoveIT extends Scenario {
     private static final String MOVE = "move demo --to b -y";
 
-    @BeforeAll
-    static void needsRealDaemons() throws Exception {
-        Labs.assumePossible("nft", "nbdkit", "nbdfuse");
-    }
+    private RunningClient writer;
 
-    private static Workload writing(ServedGroup site) throws Exception {
-        awaitHealthy(site, "a");
-        Workload client = site.lab.nfsClient("n", "during-a-move", Duration.ofMillis(20));
-        client.start();
-        return client;
-    }
-
-    private static void assertServedBy(String appliance, ServedGroup site, Workload client) throws Exception {
-        site.awaitServedBy(appliance);
-        awaitHealthy(site, appliance);
-        site.needNothingLost(client);
+    @BeforeEach
+    void serveAWriter() {
+        serve(localServers().disks(128).automatic());
+        Health.awaitReplicaVote(cluster, a);
+        Health.awaitHealthy(a);
+        writer = cluster.startWriter("records");
+        writer.awaitWrite();
     }
 
     @Test
-    void rollsBackWhenTheGiversDaemonHangs() throws Exception {
-        try (SickSite sick = new SickSite(true, "");
-                Workload client = writing(sick.site)) {
-            sick.site.awaitWrite(client);
-            sick.inflictDuringMove(Injury.HUNG_STORAGE_DAEMON);
-
-            assertThat(sick.site.type("a", MOVE).exit()).isEqualTo(ExitCode.ROLLED_BACK.code());
-
-            assertServedBy("a", sick.site, client);
-        }
+    void rollsBackWhenTheGiversDaemonHangs() {
+        assertThat(moveWith(Fault.STORAGE_DAEMON_HUNG)).returns(4, Reply::exit);
+        assertServedBy(a);
     }
 
     @Test
-    void rollsBackWhenTheReceiversDaemonHangs() throws Exception {
-        try (SickSite sick = new SickSite(true, "");
-                Workload client = writing(sick.site)) {
-            sick.site.awaitWrite(client);
-            // The promotion starts a second daemon, the front end. This stops the first one at that moment.
-            sick.site.sh("b", """
-                    program=$(command -v qemu-storage-daemon); mkdir /run/real; cp $program /run/real
-                    cat >/run/stopper <<END
-                    #!/bin/sh
-                    case "\\$*" in *front.pid*) kill -STOP $(pgrep -f '^qemu-storage-daemon.*/core.pid') ;; esac
-                    PATH=/run/real:\\$PATH exec qemu-storage-daemon "\\$@"
-                    END
-                    chmod +x /run/stopper; mount --bind /run/stopper $program
-                    """);
-
-            assertThat(sick.site.type("a", MOVE).exit()).isEqualTo(ExitCode.ROLLED_BACK.code());
-
-            assertServedBy("a", sick.site, client);
-        }
+    void rollsBackWhenTheReceiversDaemonHangs() {
+        // The promotion starts a second daemon, the front end. This stops the first one at that moment.
+        b.sh("""
+                program=$(command -v qemu-storage-daemon); mkdir /run/real; cp $program /run/real
+                cat >/run/stopper <<END
+                #!/bin/sh
+                case "\\$*" in *front.pid*) kill -STOP $(pgrep -f '^qemu-storage-daemon.*/core.pid') ;; esac
+                PATH=/run/real:\\$PATH exec qemu-storage-daemon "\\$@"
+                END
+                chmod +x /run/stopper; mount --bind /run/stopper $program
+                """);
+        a.sfo.expect(4, MOVE);
+        assertServedBy(a);
     }
 
+    /** If the move fails, the automatic handover follows. */
     @ParameterizedTest
-    @EnumSource(names = {"DEAD_DISK", "HUNG_DISK"})
-    void theStandbyServesWhenTheGiversDiskFails(Injury injury) throws Exception {
-        try (SickSite sick = new SickSite(true, "");
-                Workload client = writing(sick.site)) {
-            sick.site.awaitWrite(client);
-            sick.inflictDuringMove(injury);
+    @EnumSource(names = {"DISK_DEAD", "DISK_HUNG"})
+    void theStandbyServesWhenTheGiversDiskFails(Fault fault) {
+        assertThat(moveWith(fault).exit()).isIn(0, 4, 5);
+        assertServedBy(b);
+    }
 
-            // If the move fails, the automatic handover follows.
-            sick.site.type("a", MOVE);
+    /** Injects the fault after the interface has closed. Until then, a stopped smbd delays the unmount. */
+    private Reply moveWith(Fault fault) {
+        a.sh("pkill -STOP -ox smbd");
+        CompletableFuture<Reply> move = a.sfo.begin(MOVE);
+        a.sh("while ip -n sfo-demo link show up | grep -q fo0; do :; done");
+        fault.inject(cluster, a);
+        a.exec("pkill", "-CONT", "-x", "smbd");
+        return move.join();
+    }
 
-            assertServedBy("b", sick.site, client);
-            sick.site.sh("a", "kill -CONT $(cat /run/disk-first/pid)");
-        }
+    private void assertServedBy(Node active) {
+        active.sfo.awaitServing();
+        Health.awaitHealthy(active);
+        writer.awaitWrite();
+        writer.assertNothingLost();
     }
 }

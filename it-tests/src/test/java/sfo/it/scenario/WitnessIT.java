@@ -2,100 +2,80 @@ package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import sfo.agent.lab.Lab;
-import sfo.agent.lab.NamespaceLab;
-import sfo.agent.lab.Sfo;
-import sfo.ops.exec.Exec;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.Status;
+import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
-/**
- * I1 for a pair with a witness: the holder serves on while one of the others is away, its kernel stops it when it is cut
- * off from both, and the survivor takes over with the witness's vote, and not without.
- */
+/** With a witness, both serving under a lease and failing over need two of the three voters. */
 @Tag("I1")
+@HostTest
 @LongTest
-class WitnessIT extends LeaseStories {
-    /** This many pings of a client, one a second, are longer than the lease. */
-    private static final String LONGER = "9";
+class WitnessIT extends Scenario {
+    private Node w;
 
-    WitnessIT() {
-        super(List.of("a", "b", NamespaceLab.WITNESS), "--member a --member b --witness w --nic a=eth0 --nic b=eth0");
+    static boolean hasLease(Status status) {
+        return status.answers() && status.group().path("waiting").asText().isEmpty();
     }
 
-    private static List<String> wrong(JsonNode status) {
-        return Sfo.group(status).path("reasons").findValuesAsText("code");
-    }
-
-    /** Its lease runs: one that ran out while too few were heard does so again a moment after they are. */
-    private static boolean passes(JsonNode status) {
-        return Sfo.group(status).path("waiting").asText().isEmpty();
-    }
-
-    /** For longer than its lease a answers each ping: it is confirmed all the time. */
-    private void servesOn(String as) throws Exception {
-        assertThat(inside("w", "ping", "-c", LONGER, "-i", "1", "-W", "5", Lab.ADDRESS))
-                .as(as)
-                .contains(LONGER + " received");
+    @BeforeEach
+    void serveWithAWitness() {
+        reuse(IsolationLeaseIT.leased().nodes("a", "b", "w"));
+        w = cluster.node("w");
     }
 
     @Test
-    void oneOfTheOthersIsAway() throws Exception {
-        lab.killAgent("w");
-        sfo.await("a", "w is silent", START, s -> wrong(s).contains("WITNESS-SILENT"));
-        servesOn("without its witness");
-        lab.startAgent("w");
-        sfo.await("a", "w is heard", START, s -> !wrong(s).contains("WITNESS-SILENT"));
+    void keepsServingWhileOneVoterIsDown() {
+        w.killAgent();
+        a.sfo.awaitReason("WITNESS-SILENT");
+        assertServedForLongerThanTheLease();
+        w.start();
+        a.sfo.await("w responds", status -> !status.codes().contains("WITNESS-SILENT"));
+        b.cutPower();
+        a.sfo.awaitReason("MEMBER-SILENT");
+        assertServedForLongerThanTheLease();
 
-        lab.cutPower("b");
-        sfo.await("a", "b is silent", START, s -> wrong(s).contains("MEMBER-SILENT"));
-        servesOn("without its peer");
-
-        // started again, it is outside of a cluster in which one is unreachable, and votes
-        lab.killAgent("w");
-        sfo.await("a", "w is silent again", START, s -> wrong(s).contains("WITNESS-SILENT"));
-        lab.startAgent("w");
-        sfo.await("a", "w is heard", START, s -> wrong(s).equals(List.of("MEMBER-SILENT")) && passes(s));
-        servesOn("with a witness that started again");
-        Exec.Output typed = type("w", "failover", Lab.GROUP);
-        assertThat(typed.exit()).isEqualTo(3);
-        assertThat(typed.err()).contains("w is a witness");
-        lab.powerOn("b");
+        // A restarted witness cannot join a cluster with an unreachable member, but it votes.
+        w.killAgent();
+        a.sfo.awaitReason("WITNESS-SILENT");
+        w.start();
+        a.sfo.await(
+                "w confirms the lease", status -> status.codes().equals(List.of("MEMBER-SILENT")) && hasLease(status));
+        assertServedForLongerThanTheLease();
+        assertThat(w.sfo.expect(3, "failover demo").out()).contains("w is a witness");
     }
 
     @Test
-    void theHolderIsCutOffFromBoth() throws Exception {
-        takenOverByBWhileAIsIsolated(() -> {
-            lab.killAgent("w");
-            Exec.Output alone = type("b", "failover", Lab.GROUP);
-            assertThat(alone.exit()).as(alone.err()).isEqualTo(3);
-            assertThat(alone.err()).contains("1 of 3 voters");
-            lab.startAgent("w");
+    void aFailoverFromAnIsolatedApplianceNeedsTheWitness() {
+        IsolationLeaseIT.failOverFromIsolated(cluster, () -> {
+            w.killAgent();
+            assertThat(b.sfo.expect(3, "failover demo").out()).contains("1 of 3 voters");
+            w.start();
+            w.sfo.awaitState("WITNESS");
+            b.sfo.awaitDryRun("failover demo");
         });
-        home();
+        IsolationLeaseIT.reconnect(cluster);
+        cluster.failBack(b);
     }
 
     @Test
-    void itsTermsChangeWhileItIsServed() throws Exception {
-        List<String> lines = new ArrayList<>();
+    void quorumSettingsChangeWhileTheGroupIsServed() {
         for (String change : List.of("--no-witness w", "--lease off", "--lease 5", "--witness w")) {
-            sfo.must("a", ("group set demo " + change + " -y").split(" "));
-            lines.add(change + ": " + gates());
-            // every interface answers under the terms that it has now
-            inside("b", "ping", "-c1", "-W5", Lab.ADDRESS);
+            a.sfo.must("group set demo -y " + change);
+            boolean enforced = a.sh("ip netns exec sfo-demo nft list tables").contains("lease_fo0");
+            assertThat(enforced).as("a lease after %s", change).isEqualTo(!change.equals("--lease off"));
+            client().sh("ping -c1 -W5 " + ADDRESS);
         }
-        assertThat(lines)
-                .containsExactly("--no-witness w: true", "--lease off: false", "--lease 5: true", "--witness w: true");
-        sfo.await("w", "w knows", START, status -> state(status).equals("WITNESS"));
-        servesOn("after all of that");
+        w.sfo.awaitState("WITNESS");
+        assertServedForLongerThanTheLease();
     }
 
-    private boolean gates() throws Exception {
-        return inside("a", "ip", "netns", "exec", "sfo-demo", "nft", "list", "tables")
-                .contains("lease_fo0");
+    private void assertServedForLongerThanTheLease() {
+        assertThat(client().sh("ping -c9 -i1 -W5 " + ADDRESS)).contains("9 received");
     }
 }
