@@ -30,10 +30,10 @@ class ReplicaChecksumsTest {
 
     @Test
     void aResyncGetsItsChecksumsAfterTheActorsHaveRestarted(@TempDir Path folder) throws Exception {
-        try (Twins twins = new Twins(folder)) {
-            PeerSums ofTheResync = twins.checksums("a");
-            twins.stop("a");
-            twins.start("a");
+        try (InProcessAgents agents = new InProcessAgents(folder)) {
+            PeerSums ofTheResync = agents.checksums("a");
+            agents.stop("a");
+            agents.start("a");
             // An embedded volume has only one piece.
             assertThat(ofTheResync.need("b", "files", TANK, 1, 1)).isEmpty();
         }

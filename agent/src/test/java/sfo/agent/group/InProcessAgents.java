@@ -1,5 +1,7 @@
 package sfo.agent.group;
 
+import static java.util.Objects.requireNonNull;
+
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.typed.ActorRef;
 import akka.persistence.testkit.PersistenceTestKitPlugin;
@@ -36,8 +38,8 @@ import sfo.protocol.model.Nic;
 import sfo.protocol.peer.Hello;
 import sfo.protocol.peer.PeerMessage;
 
-/** The actors of the appliances a and b, on embedded hosts, with a network between them that loses what a test says. */
-final class Twins implements AutoCloseable {
+/** The group actors of two embedded appliances in this JVM, for faults that a cluster lacks: lost messages and journal errors. */
+final class InProcessAgents implements AutoCloseable {
     static final String ADDRESS = "10.77.0.100";
     private static final String GATEWAY = "10.77.0.254";
 
@@ -45,7 +47,7 @@ final class Twins implements AutoCloseable {
     volatile Predicate<PeerMessage> lost = message -> false;
 
     /** How often two appliances served at once. */
-    final AtomicInteger twice = new AtomicInteger();
+    final AtomicInteger overlaps = new AtomicInteger();
 
     private final Path folder;
     private final World world;
@@ -53,18 +55,18 @@ final class Twins implements AutoCloseable {
     private final Map<String, ActorRef<Object>> agents = new ConcurrentHashMap<>();
     private final Map<String, StepRunner> runners = new ConcurrentHashMap<>();
     private final List<EmbeddedHost> hosts = new CopyOnWriteArrayList<>();
-    private final Map<String, Hello.GroupClaim> said = new ConcurrentHashMap<>();
+    private final Map<String, Hello.GroupClaim> claims = new ConcurrentHashMap<>();
     private final Map<String, Inventory> backups = new ConcurrentHashMap<>();
     private final Map<String, ReplicaChecksums> checksums = new ConcurrentHashMap<>();
 
-    Twins(Path folder) throws Exception {
+    InProcessAgents(Path folder) throws Exception {
         this.folder = folder;
         this.world = World.at(folder.resolve("world"));
         for (String appliance : new String[] {"a", "b"}) {
             kits.put(
                     appliance,
                     ActorTestKit.create(
-                            "twin-" + appliance,
+                            "agent-" + appliance,
                             PersistenceTestKitPlugin.config()
                                     .withFallback(ConfigFactory.parseString("akka.loglevel = WARNING"))
                                     .withFallback(ConfigFactory.parseResources("serialization.conf"))
@@ -91,7 +93,7 @@ final class Twins implements AutoCloseable {
         hosts.add(host);
         StepRunner runner = new StepRunner(host);
         runners.put(appliance, runner);
-        GroupEnvironment around = new GroupEnvironment(
+        GroupEnvironment environment = new GroupEnvironment(
                 settings(appliance),
                 host.bootIdentity().orElseThrow(),
                 Optional.empty(),
@@ -105,7 +107,7 @@ final class Twins implements AutoCloseable {
                     @Override
                     public CompletionStage<Optional<Hello.GroupClaim>> ask(String other, String group) {
                         return CompletableFuture.completedFuture(
-                                agents.containsKey(other) ? Optional.ofNullable(said.get(other)) : Optional.empty());
+                                agents.containsKey(other) ? Optional.ofNullable(claims.get(other)) : Optional.empty());
                     }
 
                     @Override
@@ -124,11 +126,11 @@ final class Twins implements AutoCloseable {
                     }
                 },
                 () -> true,
-                (claim, open) -> said.put(appliance, claim),
+                (claim, open) -> claims.put(appliance, claim),
                 Map::of,
                 () -> CompletableFuture.completedFuture(null),
                 checksums(appliance));
-        agents.put(appliance, kit(appliance).spawn(Groups.create(around)));
+        agents.put(appliance, kit(appliance).spawn(Groups.create(environment)));
     }
 
     private void send(String from, String to, PeerMessage message) {
@@ -147,9 +149,9 @@ final class Twins implements AutoCloseable {
 
     /** Ends an appliance's agent; what it serves stays. */
     void stop(String appliance) {
-        ActorRef<Object> agent = java.util.Objects.requireNonNull(agents.remove(appliance));
+        ActorRef<Object> agent = requireNonNull(agents.remove(appliance));
         kit(appliance).stop(agent);
-        java.util.Objects.requireNonNull(runners.remove(appliance)).close();
+        requireNonNull(runners.remove(appliance)).close();
     }
 
     void cutPower(String appliance) throws IOException {
@@ -157,7 +159,7 @@ final class Twins implements AutoCloseable {
         world.cutPower(appliance);
     }
 
-    Answer wish(String appliance, OperatorRequest kind) throws Exception {
+    Answer request(String appliance, OperatorRequest kind) throws Exception {
         return begin(appliance, kind).get(60, TimeUnit.SECONDS);
     }
 
@@ -178,27 +180,13 @@ final class Twins implements AutoCloseable {
     }
 
     /** Who answers for the failover address on the wire. */
-    java.util.List<String> serving() throws IOException {
+    List<String> serving() throws IOException {
         return world.holders(ADDRESS).stream().map(World.Wire::appliance).toList();
     }
 
     void fault(String appliance, String resource, String text) throws IOException {
-        Path file = fault(appliance, resource);
-        Files.createDirectories(java.util.Objects.requireNonNull(file.getParent()));
-        Files.writeString(file, text);
-    }
-
-    /** From now on every act of a resource fails, until {@link #mend}. */
-    void breakDown(String appliance, String resource) throws IOException {
-        Files.createDirectories(fault(appliance, resource));
-    }
-
-    void mend(String appliance, String resource) throws IOException {
-        Files.delete(fault(appliance, resource));
-    }
-
-    private Path fault(String appliance, String resource) {
-        return world.appliance(appliance).resolve("faults").resolve(resource);
+        Path faults = Files.createDirectories(world.appliance(appliance).resolve("faults"));
+        Files.writeString(faults.resolve(resource), text);
     }
 
     /** The next events of an actor of that appliance are not stored. */
@@ -209,19 +197,19 @@ final class Twins implements AutoCloseable {
     private void count() {
         try {
             if (serving().size() > 1) {
-                twice.incrementAndGet();
+                overlaps.incrementAndGet();
             }
         } catch (IOException e) {
-            twice.incrementAndGet();
+            overlaps.incrementAndGet();
         }
     }
 
     private ActorRef<Object> agent(String appliance) {
-        return java.util.Objects.requireNonNull(agents.get(appliance));
+        return requireNonNull(agents.get(appliance));
     }
 
     private ActorTestKit kit(String appliance) {
-        return java.util.Objects.requireNonNull(kits.get(appliance));
+        return requireNonNull(kits.get(appliance));
     }
 
     private Settings settings(String appliance) {
