@@ -2,260 +2,247 @@ package sfo.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import org.awaitility.Awaitility;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import sfo.it.harness.AgentProcess;
-import sfo.it.harness.Site;
+import org.junit.jupiter.params.provider.ValueSource;
+import sfo.agent.membership.HelloClient;
+import sfo.agent.tls.Tls;
+import sfo.config.load.Settings;
+import sfo.config.load.SettingsFile;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.Wait;
+import sfo.it.harness.TestAgent;
 import sfo.protocol.peer.Hello;
 import sfo.testing.LongTest;
 
-@Timeout(240)
-class MembershipIT {
-    @TempDir
-    Path folder = Path.of("set by JUnit");
+/** Agents form one Akka cluster, in whatever order they start, stop and freeze. */
+@LongTest
+@Execution(ExecutionMode.CONCURRENT)
+class MembershipIT extends Scenario {
+    private static final String BOTH_UP = "a=up b=up";
+    private static final String RESTART = "restarting the actor system";
+    private static final String POSTPONED = "will rejoin when the operation in progress has finished";
+
+    private HelloClient helloClient;
 
     @ParameterizedTest
-    @CsvSource({"a,b", "b,a"})
-    void eitherStartsFirstAndAloneAndTheOtherJoins(String first, String second) {
-        try (Site site = new Site(folder, "a", "b")) {
-            AgentProcess early = site.start(first);
-            early.awaitMembers(first + "=up");
-            Hello.Cluster formed = cluster(early);
+    @ValueSource(strings = {"a", "b"})
+    void eitherAgentStartsAloneAndTheOtherJoinsLeavesAndReturns(String name) {
+        createAgents("a", "b");
+        Node first = cluster.node(name);
+        Node second = cluster.peerOf(first);
+        Hello.Cluster formed = startAlone(first);
+        second.start();
+        awaitMembers(BOTH_UP, a, b);
+        assertThat(hello(second).cluster()).contains(formed);
+        assertThat(first.log()).doesNotContain(RESTART);
 
-            AgentProcess late = site.start(second);
-            early.awaitMembers("a=up b=up");
-            late.awaitMembers("a=up b=up");
-            assertThat(cluster(late)).isEqualTo(formed);
-            assertThat(early.log()).doesNotContain("restarting the actor system");
-        }
+        second.stopAgent();
+        assertThat(second.local().exitCode()).isZero();
+        awaitMembers(name + "=up", first);
+        second.start();
+        awaitMembers(BOTH_UP, a, b);
     }
 
     @Test
-    @LongTest
-    void threeThatStartAtOnceEndUpInOneCluster() {
-        try (Site site = new Site(folder, "a", "b", "c")) {
-            List<AgentProcess> all = List.of(site.start("c"), site.start("a"), site.start("b"));
-            all.forEach(agent -> agent.awaitMembers("a=up b=up c=up"));
-            assertThat(all.stream().map(MembershipIT::cluster).distinct()).hasSize(1);
-        }
+    void partitionsMergeWhenTheYoungerOneHasNoOpenSaga() {
+        createAgents("a", "b");
+        Hello.Cluster older = startAlone(a);
+        a.freeze();
+        startAlone(b);
+        TestAgent.tell(b, "saga open");
+        awaitLog(b, "obeyed [saga, open]");
+        a.thaw();
+        awaitLog(b, POSTPONED);
+        assertThat(members(a)).isEqualTo("a=up");
+        assertThat(members(b)).isEqualTo("b=up");
+
+        TestAgent.tell(b, "saga closed");
+        awaitMembers(BOTH_UP, a, b);
+        assertThat(hello(b).cluster()).contains(older);
+        assertThat(a.log()).doesNotContain(RESTART);
     }
 
     @Test
-    @LongTest
-    void islandsMergeWhenTheyMeetButNotWhileASagaIsOpenOnTheYoungerOne() {
-        try (Site site = new Site(folder, "a", "b")) {
-            AgentProcess a = site.start("a");
-            a.awaitMembers("a=up");
-            Hello.Cluster older = cluster(a);
-            a.freeze();
-            AgentProcess b = site.start("b");
-            b.awaitMembers("b=up");
-            b.tell("saga open");
-            b.awaitLog("obeyed [saga, open]");
+    void frozenMemberRestartsItsActorsOnlyIfItWasDowned() {
+        long uid = startBoth().uid();
+        b.freeze();
+        awaitMembers("a=up b=unreachable", a);
+        b.thaw();
+        awaitMembers(BOTH_UP, a, b);
+        assertThat(a.log() + b.log()).doesNotContain(RESTART);
 
-            a.thaw();
-            b.awaitLog("will rejoin when the operation in progress has finished");
-            assertThat(a.members()).isEqualTo("a=up");
-            assertThat(b.members()).isEqualTo("b=up");
-
-            b.tell("saga closed");
-            a.awaitMembers("a=up b=up");
-            b.awaitMembers("a=up b=up");
-            assertThat(cluster(b)).isEqualTo(older);
-            assertThat(a.log()).doesNotContain("restarting the actor system");
-        }
+        b.freeze();
+        awaitMembers("a=up b=unreachable", a);
+        TestAgent.tell(a, "down b");
+        awaitMembers("a=up", a);
+        b.thaw();
+        awaitLog(b, "no longer includes this appliance");
+        awaitMembers(BOTH_UP, a, b);
+        assertThat(hello(b).uid()).isNotEqualTo(uid);
+        assertDelivers(a, b);
     }
 
     @Test
-    @LongTest
-    void oneThatWasDownedWhileItWasFrozenComesBackByItself() {
-        try (Site site = new Site(folder, "a", "b")) {
-            AgentProcess a = site.start("a");
-            a.awaitMembers("a=up");
-            AgentProcess b = site.start("b");
-            b.awaitMembers("a=up b=up");
-            long uid = b.hello().orElseThrow().uid();
-            long pid = b.pid();
+    void memberIsDownedOnceUnreachableAndRejoinsAfterItsSaga() {
+        long uid = startBoth().uid();
+        TestAgent.tell(b, "saga open");
+        awaitLog(b, "obeyed [saga, open]");
+        TestAgent.tell(a, "down b");
+        awaitLog(a, "obeyed [down, b]");
+        awaitMembers(BOTH_UP, a);
+        b.freeze();
+        awaitMembers("a=up", a);
+        b.thaw();
+        awaitLog(b, POSTPONED);
+        assertThat(hello(b).uid()).isEqualTo(uid);
 
-            b.freeze();
-            a.awaitMembers("a=up b=unreachable");
-            a.tell("down b");
-            a.awaitMembers("a=up");
-            b.thaw();
-
-            b.awaitLog("no longer includes this appliance");
-            a.awaitMembers("a=up b=up");
-            b.awaitMembers("a=up b=up");
-            assertThat(b.hello().orElseThrow().uid()).isNotEqualTo(uid);
-            assertThat(b.pid()).isEqualTo(pid);
-            a.tell("say b again");
-            b.awaitLog("heard again from a");
-        }
+        TestAgent.tell(b, "saga closed");
+        awaitMembers(BOTH_UP, a, b);
+        assertThat(hello(b).uid()).isNotEqualTo(uid);
     }
 
     @Test
-    @LongTest
-    void oneThatIsDownedWhenItIsMissedComesBackByItselfWhenItsOperationHasEnded() {
-        try (Site site = new Site(folder, "a", "b")) {
-            AgentProcess a = site.start("a");
-            a.awaitMembers("a=up");
-            AgentProcess b = site.start("b");
-            b.awaitMembers("a=up b=up");
-            long uid = b.hello().orElseThrow().uid();
-            b.tell("saga open");
-            b.awaitLog("obeyed [saga, open]");
+    void killedAgentIsReplacedAndDoesNotBlockAShutdown() {
+        Hello before = startBoth();
+        b.killAgent();
+        b.start();
+        awaitMembers(BOTH_UP, b, a);
+        Hello after = hello(b);
+        assertThat(after.uid()).isNotEqualTo(before.uid());
+        assertThat(after.bootIdentity()).isEqualTo(before.bootIdentity());
+        assertThat(hello(a).lists(after.uid())).isTrue();
+        assertThat(hello(a).lists(before.uid())).isFalse();
 
-            a.tell("down b");
-            a.awaitLog("obeyed [down, b]");
-            a.awaitMembers("a=up b=up");
-            b.freeze();
-            a.awaitMembers("a=up");
-            b.thaw();
-            b.awaitLog("will rejoin when the operation in progress has finished");
-            assertThat(b.hello().orElseThrow().uid()).isEqualTo(uid);
-
-            b.tell("saga closed");
-            a.awaitMembers("a=up b=up");
-            b.awaitMembers("a=up b=up");
-            assertThat(b.hello().orElseThrow().uid()).isNotEqualTo(uid);
-        }
+        b.killAgent();
+        awaitMembers("a=up b=unreachable", a);
+        a.stopAgent();
+        assertThat(a.local().exitCode()).isZero();
     }
 
     @Test
-    @LongTest
-    void oneThatWasFrozenAndNotDownedIsReachableAgainWithoutARestart() {
-        try (Site site = new Site(folder, "a", "b")) {
-            AgentProcess a = site.start("a");
-            AgentProcess b = site.start("b");
-            b.awaitMembers("a=up b=up");
-            a.awaitMembers("a=up b=up");
-            b.freeze();
-            a.awaitMembers("a=up b=unreachable");
-            b.thaw();
-            a.awaitMembers("a=up b=up");
-            b.awaitMembers("a=up b=up");
-            assertThat(a.log() + b.log()).doesNotContain("restarting the actor system");
-        }
+    void actorSystemRestartsWithinTheJvmEvenIfThePeerIsFrozen() {
+        startBoth();
+        restartActors(b);
+        awaitMembers(BOTH_UP, b, a);
+
+        // Akka alone would wait for its connections to a until TCP gives up.
+        a.freeze();
+        awaitMembers("a=unreachable b=up", b);
+        restartActors(b);
+        awaitMembers("b=up", b);
     }
 
     @Test
-    @LongTest
-    void aRestartedAgentReplacesItsOldIncarnation() {
-        try (Site site = new Site(folder, "a", "b")) {
-            AgentProcess a = site.start("a");
-            a.awaitMembers("a=up");
-            AgentProcess b = site.start("b");
-            a.awaitMembers("a=up b=up");
-            Hello before = b.hello().orElseThrow();
-            b.kill();
-
-            AgentProcess again = site.start("b");
-            again.awaitMembers("a=up b=up");
-            a.awaitMembers("a=up b=up");
-            Hello after = again.hello().orElseThrow();
-            assertThat(after.uid()).isNotEqualTo(before.uid());
-            assertThat(after.bootIdentity()).isEqualTo(before.bootIdentity());
-            assertThat(a.hello().orElseThrow().lists(after.uid())).isTrue();
-            assertThat(a.hello().orElseThrow().lists(before.uid())).isFalse();
-        }
+    void threeAgentsThatStartAtOnceFormOneCluster() {
+        createAgents("a", "b", "c");
+        Node c = cluster.node("c");
+        List.of(c, a, b).forEach(Node::start);
+        awaitMembers("a=up b=up c=up", a, b, c);
+        assertThat(hello(a).cluster()).isPresent().isEqualTo(hello(b).cluster()).isEqualTo(hello(c).cluster());
     }
 
     @Test
-    @LongTest
-    void anActorSystemIsRestartedWithinTheJvm() {
-        try (Site site = new Site(folder, "a", "b")) {
-            AgentProcess a = site.start("a");
-            AgentProcess b = site.start("b");
-            b.awaitMembers("a=up b=up");
-            long uid = b.hello().orElseThrow().uid();
-            b.tell("restart");
-            Awaitility.await()
-                    .atMost(Duration.ofSeconds(30))
-                    .until(() -> b.hello().filter(hello -> hello.uid() != uid).isPresent());
-            b.awaitMembers("a=up b=up");
-            a.awaitMembers("a=up b=up");
-        }
-    }
+    void messagesArriveWhileADeadMemberBlocksJoining() {
+        createAgents("a", "b", "c");
+        Node c = cluster.node("c");
+        startAlone(a);
+        b.start();
+        c.start();
+        awaitMembers("a=up b=up c=up", a, b, c);
+        c.killAgent();
+        awaitMembers("a=up b=up c=unreachable", a);
+        b.killAgent();
+        b.start();
+        awaitLog(b, "joining the cluster of a");
+        assertDelivers(b, a);
+        assertDelivers(a, b);
 
-    /** Akka alone waits for the connections to the frozen one, as long as TCP does. */
-    @Test
-    @LongTest
-    void anActorSystemIsRestartedWhileThePeerIsFrozen() {
-        try (Site site = new Site(folder, "a", "b")) {
-            AgentProcess a = site.start("a");
-            a.awaitMembers("a=up");
-            AgentProcess b = site.start("b");
-            b.awaitMembers("a=up b=up");
-            long uid = b.hello().orElseThrow().uid();
-            a.freeze();
-            b.awaitMembers("a=unreachable b=up");
-
-            b.tell("restart");
-            b.awaitMembers("b=up");
-            assertThat(b.hello().orElseThrow().uid()).isNotEqualTo(uid);
-        }
-    }
-
-    /** An unreachable member keeps others from joining; what agents say to one another must not depend on that. */
-    @Test
-    @LongTest
-    void oneThatADeadMemberKeepsFromJoiningIsHeardAllTheSameAndJoinsWhenThatIsDowned() {
-        try (Site site = new Site(folder, "a", "b", "c")) {
-            AgentProcess a = site.start("a");
-            a.awaitMembers("a=up");
-            AgentProcess b = site.start("b");
-            AgentProcess c = site.start("c");
-            List.of(a, b, c).forEach(agent -> agent.awaitMembers("a=up b=up c=up"));
-
-            c.kill();
-            a.awaitMembers("a=up b=up c=unreachable");
-            b.kill();
-            AgentProcess again = site.start("b");
-            again.awaitLog("joining the cluster of a");
-            again.tell("say a here");
-            a.awaitLog("heard here from b");
-            a.tell("say b there");
-            again.awaitLog("heard there from a");
-
-            a.tell("down c");
-            a.awaitMembers("a=up b=up");
-            again.awaitMembers("a=up b=up");
-        }
+        TestAgent.tell(a, "down c");
+        awaitMembers(BOTH_UP, a, b);
     }
 
     @Test
-    @LongTest
-    void aRenumberedApplianceReplacesItsFormerAddress() {
-        try (Site site = new Site(folder, "a", "b")) {
-            AgentProcess a = site.start("a");
-            a.awaitMembers("a=up");
-            AgentProcess b = site.start("b");
-            a.awaitMembers("a=up b=up");
-            b.kill();
-            site.renumber("b");
-            AgentProcess renumbered = site.start("b");
-            renumbered.awaitLog("member b at");
+    void renumberedApplianceReplacesItsFormerAddress() {
+        startBoth();
+        b.killAgent();
+        embedded().renumber(b);
+        b.start();
+        awaitLog(b, "member b at");
+        a.killAgent();
+        a.start();
+        awaitMembers(BOTH_UP, a, b);
+    }
 
-            a.kill();
+    private void createAgents(String... names) {
+        create(simulatedHosts().nodes(names));
+        embedded().removeRelays();
+        cluster.nodes().forEach(node -> node.agent.useMain(TestAgent.class));
+        helloClient = cluster.closeAtEnd(
+                new HelloClient(Tls.context(SettingsFile.load(a.settings()).tls())));
+    }
 
-            site.start("a").awaitMembers("a=up b=up");
-            renumbered.awaitMembers("a=up b=up");
+    private Hello.Cluster startAlone(Node node) {
+        node.start();
+        awaitMembers(node + "=up", node);
+        return hello(node).cluster().orElseThrow();
+    }
+
+    /** Returns the hello of b, which has joined a. */
+    private Hello startBoth() {
+        createAgents("a", "b");
+        startAlone(a);
+        b.start();
+        awaitMembers(BOTH_UP, a, b);
+        return hello(b);
+    }
+
+    private void restartActors(Node node) {
+        long uid = hello(node).uid();
+        TestAgent.tell(node, "restart");
+        until("the actor system has restarted", () -> hello(node).uid() != uid);
+    }
+
+    private void assertDelivers(Node from, Node to) {
+        TestAgent.tell(from, "say " + to + " ping");
+        awaitLog(to, "heard ping from " + from);
+    }
+
+    private Hello hello(Node node) {
+        Settings.Peer peer = new Settings.Peer(node.name(), node.address(), 7800, 7801, node.storageAddress());
+        Callable<Optional<Hello>> ask = () -> {
+            assertThat(node.agentRuns()).as("the agent of %s runs", node).isTrue();
+            return helloClient
+                    .ask(peer)
+                    .handle((hello, error) -> Optional.ofNullable(hello))
+                    .join();
+        };
+        return Wait.until(node + " answers a hello", ask, Optional::isPresent).orElseThrow();
+    }
+
+    private String members(Node node) {
+        return hello(node).members().stream()
+                .map(member -> member.appliance() + "=" + member.state())
+                .sorted()
+                .collect(Collectors.joining(" "));
+    }
+
+    private void awaitMembers(String expected, Node... observers) {
+        for (Node node : observers) {
+            Wait.until(node + " sees " + expected, () -> members(node), expected::equals);
         }
     }
 
-    private static Hello.Cluster cluster(AgentProcess agent) {
-        // a hello that a busy machine answers too late is asked again
-        return Awaitility.await()
-                .atMost(Duration.ofSeconds(30))
-                .until(() -> agent.hello().flatMap(Hello::cluster), Optional::isPresent)
-                .orElseThrow();
+    private void awaitLog(Node node, String text) {
+        until(
+                node + " logs " + text,
+                () -> embedded().host(node).logSinceStart().contains(text));
     }
 }

@@ -3,143 +3,88 @@ package sfo.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
-import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import org.fusesource.leveldbjni.JniDBFactory;
 import org.iq80.leveldb.DB;
 import org.iq80.leveldb.Options;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import sfo.it.harness.AgentProcess;
-import sfo.it.harness.Site;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Scenario;
 import sfo.testing.LongTest;
 
-@Timeout(240)
-class StartIT {
-    @TempDir
-    Path folder = Path.of("set by JUnit");
+/** What an agent checks when it starts. */
+@LongTest
+class StartIT extends Scenario {
+    @BeforeEach
+    void createCluster() {
+        create(simulatedHosts());
+        embedded().removeRelays();
+    }
 
-    @Test
-    void toldToEndItEndsInOrderAndCanStartAgain() {
-        try (Site site = new Site(folder, "a", "b")) {
-            AgentProcess a = site.start("a");
-            AgentProcess b = site.start("b");
-            a.awaitMembers("a=up b=up");
-            b.awaitMembers("a=up b=up");
+    private void startAlone() {
+        a.start();
+        a.sfo.await("the agent is up", status -> status.membersUp() == 1);
+    }
 
-            b.terminate();
-            assertThat(b.awaitExit()).isZero();
-            a.awaitMembers("a=up");
-            site.start("b").awaitMembers("a=up b=up");
-        }
+    private void assertStartRefused(Node node, String message) {
+        node.start();
+        assertThat(node.local().exitCode()).isEqualTo(3);
+        assertThat(embedded().host(node).logSinceStart()).contains(message);
     }
 
     @Test
-    @LongTest
-    void toldToEndWhileThePeerIsDeadItStillEnds() {
-        try (Site site = new Site(folder, "a", "b")) {
-            AgentProcess a = site.start("a");
-            AgentProcess b = site.start("b");
-            a.awaitMembers("a=up b=up");
-            b.kill();
-            a.awaitMembers("a=up b=unreachable");
-
-            a.terminate();
-            assertThat(a.awaitExit()).isZero();
-        }
+    void usesTheClassArchiveOfTheBuild() {
+        startAlone();
+        assertThat(a.sh("grep jsa /proc/" + a.local().pid() + "/maps")).contains("/agent/target/sfo.jsa");
     }
 
     @Test
-    void theArchiveOfClassesThatTheBuildMadeFits() throws IOException {
-        try (Site site = new Site(folder, "a", "b")) {
-            AgentProcess a = site.start("a");
-            a.awaitMembers("a=up");
-            assertThat(Files.readString(Path.of("/proc/" + a.pid() + "/maps"))).contains("/agent/target/sfo.jsa");
+    void refusesADataDirectoryThatIsInUse() throws IOException {
+        startAlone();
+        Files.copy(a.settings(), b.settings(), StandardCopyOption.REPLACE_EXISTING);
+        assertStartRefused(
+                b,
+                "another agent is running in " + a.data() + " with pid "
+                        + a.local().pid());
+        assertThat(a.sfo.status().membersUp()).isEqualTo(1);
+
+        a.killAgent();
+        try (DB journal = JniDBFactory.factory.open(a.data().resolve("journal").toFile(), new Options())) {
+            assertThat(journal).isNotNull();
+            assertStartRefused(a, "is in use by another process");
         }
+        startAlone();
     }
 
     @Test
-    @LongTest
-    void aSecondAgentInOneFolderIsRefusedAndTheFirstOneGoesOn() {
-        try (Site site = new Site(folder, "a", "b")) {
-            AgentProcess first = site.start("a");
-            first.awaitMembers("a=up");
-            AgentProcess second = site.start("a");
-            assertThat(second.awaitExit()).isEqualTo(3);
-            assertThat(second.log())
-                    .contains("another agent is running in " + site.data("a") + " with pid " + first.pid());
-            assertThat(first.members()).isEqualTo("a=up");
-        }
+    void repairsADamagedJournalAndRefusesThatOfAnotherAppliance() throws IOException {
+        startAlone();
+        a.killAgent();
+        Files.writeString(a.data().resolve("journal/CURRENT"), "nonsense");
+        startAlone();
+        assertThat(a.log()).contains("is damaged", "the journal was repaired at");
+        assertThat(a.data().resolve("journal.repaired")).exists();
+
+        a.killAgent();
+        Files.move(a.data(), b.data());
+        assertStartRefused(b, "is the journal of the appliance \"a\", but this appliance is \"b\"");
     }
 
     @Test
-    @LongTest
-    void aJournalThatAnotherProcessUsesStopsTheStartAndIsLeftAlone() throws IOException {
-        try (Site site = new Site(folder, "a", "b")) {
-            AgentProcess first = site.start("a");
-            first.awaitMembers("a=up");
-            first.kill();
-            Path journal = site.data("a").resolve("journal");
-            try (DB used = JniDBFactory.factory.open(journal.toFile(), new Options())) {
-                assertThat(used).isNotNull();
-                AgentProcess second = site.start("a");
-                assertThat(second.awaitExit()).isEqualTo(3);
-                assertThat(second.log()).contains("is in use by another process");
-            }
-            site.start("a").awaitMembers("a=up");
-        }
+    void refusesAKeyThatDoesNotMatchTheCertificate() {
+        a.editSettings(text -> text.replace("/a.key", "/b.key"));
+        assertStartRefused(a, "a.crt is not the certificate of the key in");
     }
 
     @Test
-    void aDamagedJournalIsRepairedAndTheAgentSaysSo() throws IOException {
-        try (Site site = new Site(folder, "a", "b")) {
-            AgentProcess first = site.start("a");
-            first.awaitMembers("a=up");
-            first.kill();
-            Files.writeString(site.data("a").resolve("journal/CURRENT"), "nonsense");
-
-            AgentProcess second = site.start("a");
-            second.awaitMembers("a=up");
-            assertThat(second.log()).contains("is damaged").contains("the journal was repaired at");
-            assertThat(site.data("a").resolve("journal.repaired")).exists();
-        }
-    }
-
-    @Test
-    @LongTest
-    void anotherAppliancesJournalStopsTheStart() throws IOException {
-        try (Site site = new Site(folder, "a", "b")) {
-            AgentProcess first = site.start("a");
-            first.awaitMembers("a=up");
-            first.kill();
-            Files.move(site.data("a"), site.data("b"));
-            AgentProcess second = site.start("b");
-            assertThat(second.awaitExit()).isEqualTo(3);
-            assertThat(second.log()).contains("is the journal of the appliance \"a\", but this appliance is \"b\"");
-        }
-    }
-
-    @Test
-    @LongTest
-    void aKeyThatDoesNotFitStopsTheStart() throws IOException {
-        try (Site site = new Site(folder, "a", "b")) {
-            Files.delete(folder.resolve("keys/a.key"));
-            Files.copy(folder.resolve("keys/b.key"), folder.resolve("keys/a.key"));
-            AgentProcess agent = site.start("a");
-            assertThat(agent.awaitExit()).isEqualTo(3);
-            assertThat(agent.log()).contains("a.crt is not the certificate of the key in");
-        }
-    }
-
-    @Test
-    void aPortThatIsTakenStopsTheStart() throws IOException {
-        try (Site site = new Site(folder, "a", "b");
-                java.net.ServerSocket taken = new java.net.ServerSocket()) {
-            taken.bind(new java.net.InetSocketAddress(site.address("a"), 7800));
-            AgentProcess agent = site.start("a");
-            assertThat(agent.awaitExit()).isEqualTo(3);
-            assertThat(agent.log()).contains("cannot listen on " + site.address("a") + ":7800");
+    void refusesAPortThatIsInUse() throws IOException {
+        try (ServerSocket taken = new ServerSocket()) {
+            taken.bind(new InetSocketAddress(a.address(), 7800));
+            assertStartRefused(a, "cannot listen on " + a.address() + ":7800");
         }
     }
 }

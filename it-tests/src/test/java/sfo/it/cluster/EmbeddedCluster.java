@@ -3,10 +3,12 @@ package sfo.it.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import sfo.agent.lab.AgentFiles;
 import sfo.agent.lab.EmbeddedLab;
 import sfo.agent.lab.EmbeddedWriter;
@@ -14,13 +16,22 @@ import sfo.agent.lab.LabDirectory;
 import sfo.agent.lab.Programs;
 import sfo.agent.lab.Workload;
 import sfo.it.harness.CachedKeys;
+import sfo.it.harness.CrashRound;
 import sfo.it.harness.Faults;
+import sfo.it.harness.Reply;
+import sfo.it.harness.Tree;
+import sfo.it.harness.WireWatch;
+import sfo.ops.embedded.EmbeddedClient;
 import sfo.ops.embedded.World;
 import sfo.protocol.model.Share;
 
 /** Real agents on the embedded adapters, whose hosts are directories. It needs no privileges. */
 public final class EmbeddedCluster extends Cluster implements Network {
+    /** The file that {@link #write(String)} and {@link #assertServes} use. */
+    public static final String FILE = "records";
+
     public final World world;
+    private final String network = EmbeddedLab.loopbackNetwork();
     private final LabDirectory folder = LabDirectory.make(false);
     private final List<EmbeddedNode> nodes = new ArrayList<>();
 
@@ -29,15 +40,31 @@ public final class EmbeddedCluster extends Cluster implements Network {
         world = World.at(folder.resolve("world"));
         CachedKeys.write(folder.resolve("keys"), spec.names());
         Programs programs = Programs.in(folder.path());
-        String network = EmbeddedLab.loopbackNetwork();
         for (String name : spec.names()) {
             Path home = folder.resolve(name);
-            nodes.add(
-                    new EmbeddedNode(spec, new AgentFiles(name, home, home.resolve("run")), programs, world, network));
+            nodes.add(new EmbeddedNode(this, new AgentFiles(name, home, home.resolve("run")), programs, network));
         }
-        for (EmbeddedNode node : nodes) {
-            node.writeSettings(nodes, folder.resolve("keys"));
-        }
+        writeSettings();
+    }
+
+    private void writeSettings() {
+        nodes.forEach(node -> Unchecked.run(() -> node.writeSettings(nodes, folder.resolve("keys"))));
+    }
+
+    /** Lets the agents connect directly, so that they cannot be partitioned. Rewrites all settings files. */
+    public void removeRelays() {
+        nodes.forEach(node -> node.listenDirectlyOn(node.address()));
+        writeSettings();
+    }
+
+    /** Gives a stopped appliance another address in all settings files. Running agents still use the old one. */
+    public void renumber(Node node) {
+        host(node).listenDirectlyOn(network + (50 + spec.number(node.name())));
+        writeSettings();
+    }
+
+    public EmbeddedNode host(Node node) {
+        return (EmbeddedNode) node;
     }
 
     @Override
@@ -59,8 +86,8 @@ public final class EmbeddedCluster extends Cluster implements Network {
     public void partition(Node one, Node other) {
         Faults.happened();
         Unchecked.run(() -> world.cutLink(one.name(), other.name()));
-        ((EmbeddedNode) one).unplug();
-        ((EmbeddedNode) other).unplug();
+        host(one).unplug();
+        host(other).unplug();
     }
 
     @Override
@@ -90,6 +117,96 @@ public final class EmbeddedCluster extends Cluster implements Network {
     @Override
     public Workload nfsWriter(String export, String file) {
         return new EmbeddedWriter(world, "NFS", Share.Protocol.NFS, export, file, Duration.ofMillis(20));
+    }
+
+    /** The appliances that answer on the failover address, read without the agents. */
+    public List<Node> answering() {
+        return answering(ADDRESS);
+    }
+
+    public List<Node> answering(String address) {
+        return Unchecked.get(() -> world.holders(address)).stream()
+                .map(wire -> node(wire.appliance()))
+                .toList();
+    }
+
+    /** Samples the failover address until the scenario ends. */
+    public WireWatch watch() {
+        return closeAtEnd(WireWatch.start(this::answering));
+    }
+
+    public Tree tree(Node node) {
+        return Tree.of(world.appliance(node.name()));
+    }
+
+    public void write(String text) {
+        write(FILE, text);
+    }
+
+    /** Replaces a file's text on the export {@code n}. The padding overwrites a longer text. */
+    public void write(String file, String text) {
+        Unchecked.run(() -> open(file).write(0, "%-512s".formatted(text).getBytes(StandardCharsets.UTF_8)));
+    }
+
+    public String read(String file) {
+        return new String(Unchecked.get(open(file)::readAll), StandardCharsets.UTF_8).strip();
+    }
+
+    private EmbeddedClient.Handle open(String file) {
+        return new EmbeddedClient(world).open(ADDRESS, Share.Protocol.NFS, "n", file);
+    }
+
+    /** Asserts that only this appliance answers, and that a client reads this text. */
+    public void assertServes(Node node, String text) {
+        assertThat(answering()).as("appliances that serve \"%s\"", text).containsExactly(node);
+        assertThat(read(FILE)).isEqualTo(text);
+    }
+
+    /** Cuts the home's power, and fails over to its peer without waiting for a dry run. */
+    public Reply failOver(String... options) {
+        home().cutPower();
+        return peerOf(home()).sfo.must("failover " + spec.groupName(), options);
+    }
+
+    /** Starts what is not running, and waits until an undo on the home's peer would need no resync. */
+    public void prepareUndo() {
+        start();
+        awaitMirrors(peerOf(home()), home());
+        peerOf(home()).sfo.awaitDryRun("undo " + spec.groupName());
+    }
+
+    /** Waits until the home serves without findings, and its peer could take over. */
+    public void awaitNormal() {
+        awaitReady(home());
+        home().sfo.awaitState("NORMAL");
+        peerOf(home()).sfo.awaitState("STANDING_BY");
+    }
+
+    /** Waits until one member of a pair serves, the other stands by, and no operation runs. Returns the active one. */
+    public Node awaitSettled() {
+        return Wait.until(
+                        "one appliance serves and the other stands by",
+                        () -> active().filter(this::isSettled),
+                        Optional::isPresent)
+                .orElseThrow();
+    }
+
+    private boolean isSettled(Node active) {
+        Status standby = peerOf(active).sfo.status();
+        return active.sfo.status().state().matches("NORMAL|DEGRADED|FAILED_OVER")
+                && standby.state().equals("STANDING_BY")
+                && !standby.serves();
+    }
+
+    /** Waits until an agent has died at its {@code sfo.crash} point, and then cuts the power if that is the loss. */
+    public void awaitCrash(Node node, CrashRound.Loss loss) {
+        assertThat(node.local().exitCode())
+                .as("exit code of the agent of %s", node)
+                .isEqualTo(137);
+        Faults.happened();
+        if (loss == CrashRound.Loss.APPLIANCE) {
+            node.cutPower();
+        }
     }
 
     @Override

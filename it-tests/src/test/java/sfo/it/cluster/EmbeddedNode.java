@@ -1,5 +1,6 @@
 package sfo.it.cluster;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -21,26 +22,40 @@ public final class EmbeddedNode extends LocalNode {
     private static final int PORT = 7800;
     private static final int HELLO = 7801;
     private static final int RELAYED_HELLO = 7809;
+    private static final String BIND = "akka.remote.artery.bind.hostname=";
 
+    private final EmbeddedCluster cluster;
     private final World world;
-    private final String address;
-    private final List<Cable> cables;
+    private String address;
+    private List<Cable> cables;
+    private boolean unplugged;
+    private volatile boolean frozen;
+    private int earlierLogLength;
 
-    EmbeddedNode(ClusterSpec spec, AgentFiles files, Programs programs, World world, String network) {
-        super(spec, files, programs, Programs.TETHERED_AGENT);
-        this.world = world;
-        address = network + spec.number(name());
-        String bound = network + (100 + spec.number(name()));
-        agent.properties.add("akka.remote.artery.bind.hostname=" + bound);
+    EmbeddedNode(EmbeddedCluster cluster, AgentFiles files, Programs programs, String network) {
+        super(cluster.spec, files, programs, Programs.TETHERED_AGENT);
+        this.cluster = cluster;
+        world = cluster.world;
+        address = network + cluster.spec.number(name());
+        String bound = network + (100 + cluster.spec.number(name()));
+        agent.properties.add(BIND + bound);
         cables = List.of(
                 new Cable(new InetSocketAddress(address, PORT), new InetSocketAddress(bound, PORT)),
                 new Cable(new InetSocketAddress(address, RELAYED_HELLO), new InetSocketAddress(address, HELLO)));
     }
 
+    void listenDirectlyOn(String newAddress) {
+        address = newAddress;
+        cables = List.of();
+        agent.properties.removeIf(property -> property.startsWith(BIND));
+    }
+
     void writeSettings(List<EmbeddedNode> all, Path keys) throws IOException {
         Map<String, AgentFiles.At> peers = new TreeMap<>();
-        all.forEach(peer ->
-                peers.put(peer.name(), new AgentFiles.At(peer.address, PORT, RELAYED_HELLO, peer.storageAddress())));
+        all.forEach(peer -> peers.put(
+                peer.name(),
+                new AgentFiles.At(
+                        peer.address, PORT, peer.cables.isEmpty() ? HELLO : RELAYED_HELLO, peer.storageAddress())));
         peers.remove(name());
         files.write(
                 new AgentFiles.At(address, PORT, HELLO, storageAddress()),
@@ -72,31 +87,36 @@ public final class EmbeddedNode extends LocalNode {
 
     @Override
     protected synchronized void startAgent(String... properties) {
+        earlierLogLength = log().length();
+        frozen = false;
         super.startAgent(properties);
-        var unused = process().onExit().thenRun(this::unplugIfExited);
-        plug();
+        var unused = process().onExit().thenRun(this::updateRelays);
+        updateRelays();
     }
 
-    private synchronized void unplugIfExited() {
-        if (!agentRuns()) {
-            unplug();
-        }
+    public String logSinceStart() {
+        return log().substring(earlierLogLength);
+    }
+
+    private synchronized void updateRelays() {
+        cables.forEach(agentRuns() && !unplugged ? Cable::plug : Cable::unplug);
     }
 
     public synchronized void plug() {
-        if (agentRuns()) {
-            cables.forEach(Cable::plug);
-        }
+        unplugged = false;
+        updateRelays();
     }
 
-    public void unplug() {
-        cables.forEach(Cable::unplug);
+    /** No other agent reaches this one until {@link #plug}, even after a restart. Mirrors are not affected. */
+    public synchronized void unplug() {
+        unplugged = true;
+        updateRelays();
     }
 
     @Override
     public void awaitAgentExit() {
         super.awaitAgentExit();
-        unplugIfExited();
+        updateRelays();
     }
 
     @Override
@@ -109,21 +129,36 @@ public final class EmbeddedNode extends LocalNode {
         return Unchecked.get(() -> world.power(name()).on());
     }
 
+    /** Also waits until the mirror's other side has recorded the loss, so that its files can be compared afterwards. */
     @Override
     public void cutPower() {
         Unchecked.run(() -> world.cutPower(name()));
         killAgent();
+        for (Node peer : cluster.members()) {
+            if (peer.agentRuns() && !cluster.host(peer).frozen) {
+                Wait.until(peer + " notices the power cut", peer.sfo::status, status -> !mirrorsWithThisNode(status));
+            }
+        }
+    }
+
+    private boolean mirrorsWithThisNode(Status peer) {
+        JsonNode definition = peer.group().path("definition");
+        JsonNode replicas = definition.path(definition.path("replicas").isEmpty() ? "members" : "replicas");
+        return replicas.valueStream().anyMatch(member -> member.asText().equals(name()))
+                && (peer.replicatesAs("PRIMARY") || peer.replicatesAs("SECONDARY"));
     }
 
     @Override
     public void freeze() {
         Faults.happened();
+        frozen = true;
         signalAgent("STOP");
     }
 
     @Override
     public void thaw() {
         signalAgent("CONT");
+        frozen = false;
     }
 
     @Override

@@ -150,6 +150,21 @@ public final class Operator {
     public Status awaitReason(String code) {
         return await("the status reports " + code, status -> status.codes().contains(code));
     }
+    /** Waits for a state of the first volume's mirror, such as {@code SOLO}. */
+    public Status awaitSync(String sync) {
+        return await(
+                "the mirror is " + sync,
+                status -> status.mirror().path("sync").asText().equals(sync));
+    }
+
+    public Status awaitWaiting(String text) {
+        return await("the group waits with: " + text, status -> status.waiting().contains(text));
+    }
+
+    public Status awaitClaim(JsonNode claim) {
+        return await("the claim is " + claim, status -> status.claim().equals(claim));
+    }
+
     /** The group's sagas, newest first. */
     public JsonNode history() {
         return must("history", node.groupName()).json();

@@ -96,6 +96,10 @@ public abstract class Scenario {
         test.getTestClass().map(POOLS::remove).ifPresent(ClusterPool::close);
     }
 
+    protected final EmbeddedCluster embedded() {
+        return cluster.embedded();
+    }
+
     protected final Switch lan() {
         return cluster.real().network();
     }

@@ -31,6 +31,15 @@ public record Status(JsonNode json, String groupName) {
     public boolean serves() {
         return group().path("servedHere").asBoolean();
     }
+    /** What the group waits for, as text for the operator; empty if nothing. */
+    public String waiting() {
+        return group().path("waiting").asText();
+    }
+
+    public JsonNode claim() {
+        return group().path("claim");
+    }
+
     /** The appliance that the claim names. */
     public String claimant() {
         return group().at("/claim/appliance").asText();

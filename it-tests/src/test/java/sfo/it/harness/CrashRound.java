@@ -15,13 +15,12 @@ import org.junit.jupiter.api.function.ThrowingConsumer;
 import org.opentest4j.TestAbortedException;
 
 /**
- * Where agents are killed in one failover and its undo: the survivor's, the giver's, the next one of either while it recovers
- * from that, the receiver's, and the next one of that. Each is {@code [undo-]POINT:STEP}, the value of {@code -Dsfo.crash}.
+ * The crash points of one failover and its undo. Each is a value of {@code -Dsfo.crash}: {@code [undo-]POINT:STEP}.
  *
- * @param what what is lost there
- * @param recovery empty where nothing is left to be done that it could die of
- * @param giverAgain as recovery; not reached either where the undo never began, or the receiver was faster
- * @param receiverAgain as recovery; not reached either where it had opened
+ * @param what what fails at each point
+ * @param recovery the survivor's second crash, while it recovers; empty if no step remains
+ * @param giverAgain the giver's second crash; not reached if the undo never began, or the receiver crashes first
+ * @param receiverAgain the receiver's second crash; not reached if it had opened its interfaces
  */
 public record CrashRound(
         Loss what,
@@ -35,18 +34,18 @@ public record CrashRound(
 
     public enum Loss {
         AGENT,
-        /** With its agent, the power of the appliance. */
+        /** The appliance also loses its power. */
         APPLIANCE
     }
 
-    /** Of what is played in an order of its own each time; {@code -Dsfo.crash.seed} repeats one. */
+    /** Differs in every run, unless {@code -Dsfo.crash.seed} is set. */
     public static long seed() {
         return Long.getLong("sfo.crash.seed", System.nanoTime() & 0xffff);
     }
 
     /**
-     * What is played of a matrix: a sample, unless {@code -Dsfo.crash.all=true}; {@code -Dsfo.crash.rounds} says how many,
-     * {@code -Dsfo.crash.from} goes on after so many.
+     * Selects a sample of the rounds, or all with {@code -Dsfo.crash.all=true}. {@code -Dsfo.crash.rounds} sets their number, and
+     * {@code -Dsfo.crash.from} skips that many.
      */
     public static <T> Stream<T> asked(List<T> all, int sample) {
         int rounds = Integer.getInteger("sfo.crash.rounds", Boolean.getBoolean("sfo.crash.all") ? all.size() : sample);
@@ -81,14 +80,14 @@ public record CrashRound(
         List<String> steps = List.copyOf(needs.keySet());
         List<String> failover = points("", steps, random);
         List<String> giver = points("undo-", steps, random);
-        // whoever receives the group mirrors it at once
+        // A receiver also starts the mirror.
         List<String> more =
                 Stream.concat(steps.stream(), Stream.of("storage.mirror.tank")).toList();
         List<String> receiver = points("", more, random);
         int every = receiver.size() * Loss.values().length;
         List<DynamicTest> tests = new ArrayList<>();
         for (int i = 0; i < every; i++) {
-            // each point meets either loss
+            // Each point is combined with both losses.
             int point = i / Loss.values().length;
             Loss what = Loss.values()[i % Loss.values().length];
             String survivor = failover.get(point % failover.size());
@@ -101,7 +100,7 @@ public record CrashRound(
                     giving,
                     recovery(giving, what, needs, random),
                     receiving,
-                    // who has not opened puts back what it did, booted or not
+                    // A receiver that has not opened rolls back, even without a boot.
                     recovery(receiving, Loss.APPLIANCE, needs, random));
             String name = "seed " + seed + ", " + (i + 1) + " of " + every + ": " + round;
             tests.add(DynamicTest.dynamicTest(name, () -> {
@@ -120,7 +119,7 @@ public record CrashRound(
         return asked(tests, rounds);
     }
 
-    /** By step, in their order, all that has to be done before it. */
+    /** The direct and indirect prerequisites of each step, in plan order. */
     private static Map<String, Set<String>> needs(List<JsonNode> plan) {
         Map<String, Set<String>> needs = new LinkedHashMap<>();
         for (JsonNode step : plan) {
@@ -134,10 +133,7 @@ public record CrashRound(
         return needs;
     }
 
-    /**
-     * A point that the next agent comes by: of the same step, or of what follows it. A failover goes on, or back if its
-     * appliance booted meanwhile; an undo goes on.
-     */
+    /** A point that the restarted agent will reach. It continues the operation, but rolls a failover back after a boot. */
     private static String recovery(String first, Loss what, Map<String, Set<String>> needs, Random random) {
         boolean undo = first.startsWith("undo-");
         String point = first.substring(undo ? "undo-".length() : 0, first.indexOf(':'));
@@ -145,7 +141,7 @@ public record CrashRound(
         List<String> below = List.copyOf(needs.getOrDefault(step, Set.of()));
         boolean last = needs.values().stream().noneMatch(before -> before.contains(step));
         if (last && !undo && point.equals("after-success")) {
-            return ""; // with it the end is stored
+            return ""; // The outcome is stored together with the last step.
         }
         List<String> next = new ArrayList<>();
         if (undo || what == Loss.AGENT) {
@@ -157,10 +153,10 @@ public record CrashRound(
                             .toList();
             next.addAll(points(prefix, later, random));
             if (point.equals("after-success")) {
-                // the intents of what comes next are stored with it
+                // The next intents are stored together with this success.
                 next.removeIf(p -> p.startsWith(prefix + "before-intent:"));
             } else {
-                // its intent is stored once, and what it did is looked at again
+                // The step is repeated, but its intent is stored only once.
                 List<String> again = POINTS.subList(point.equals("before-intent") ? 0 : 1, POINTS.size());
                 again.forEach(p -> next.add(prefix + p + ":" + step));
             }

@@ -11,58 +11,49 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.locks.LockSupport;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Unchecked;
+import sfo.it.cluster.Wait;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.PeerMessage;
 
-/**
- * Stops an agent's talk with others at one message, until a test has done what it wants to do in that moment: what is held
- * as it is sent has not left yet, what is held as it is heard was not delivered. Akka makes it, in an agent that was started
- * with {@link #properties}.
- */
+/** An Akka instrument that pauses an agent's remoting at one message: before it leaves, or before it is delivered. */
 public final class Hold extends RemoteInstrument {
-    /** Which side of a message. */
+
     public enum When {
         SENDS,
-        HEARS
+        RECEIVES
     }
 
     private static final String FOLDER = "sfo.it.hold";
     private static final long LIMIT = Duration.ofSeconds(60).toNanos();
-    private static final long LOOK = Duration.ofMillis(1).toNanos();
+    private static final long POLL = Duration.ofMillis(1).toNanos();
 
     private final Path wanted = wanted(Path.of(System.getProperty(FOLDER)));
     private final Path held = held(Path.of(System.getProperty(FOLDER)));
 
-    /** Of the agent's JVM. */
-    static List<String> properties(Path folder) {
-        return List.of(FOLDER + "=" + folder, "akka.remote.artery.advanced.instruments.0=" + Hold.class.getName());
+    /** Takes effect at the agent's next start. */
+    public static void install(Node node) {
+        node.agent.addTestClasses();
+        node.agent.properties.add(FOLDER + "=" + node.home());
+        node.agent.properties.add("akka.remote.artery.advanced.instruments.0=" + Hold.class.getName());
     }
 
-    /** Holds the next message of that kind; replaces what was wanted before. */
-    static void at(Path folder, When when, Class<? extends GroupMessage> message) {
-        try {
-            Files.createDirectories(folder);
-            Path written = Files.writeString(folder.resolve("writing"), when + " " + message.getSimpleName());
-            Files.move(written, wanted(folder), StandardCopyOption.ATOMIC_MOVE);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+    /** Holds the next message of this type until {@link #release}. */
+    public static void next(Node node, When when, Class<? extends GroupMessage> message) {
+        Unchecked.run(() -> {
+            Path written = Files.writeString(node.home().resolve("wanted.new"), when + " " + message.getSimpleName());
+            Files.move(written, wanted(node.home()), StandardCopyOption.ATOMIC_MOVE);
+        });
     }
 
-    static boolean isHeld(Path folder) {
-        return Files.exists(held(folder));
+    public static void awaitHeld(Node node) {
+        Wait.until(node + " holds the message", () -> Files.exists(held(node.home())));
     }
 
-    /** What is held goes on, and nothing more is held. */
-    static void letGo(Path folder) {
-        try {
-            Files.deleteIfExists(wanted(folder));
-            Files.deleteIfExists(held(folder));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+    public static void release(Node node) {
+        Unchecked.run(() -> Files.delete(held(node.home())));
     }
 
     private static Path wanted(Path folder) {
@@ -82,7 +73,7 @@ public final class Hold extends RemoteInstrument {
             if (!Files.readString(wanted).equals(when + " " + said.getClass().getSimpleName())) {
                 return;
             }
-            // of two threads one holds it
+            // Only one thread succeeds.
             Files.move(wanted, held);
         } catch (NoSuchFileException nothingIsWanted) {
             return;
@@ -91,7 +82,7 @@ public final class Hold extends RemoteInstrument {
         }
         long until = System.nanoTime() + LIMIT;
         while (Files.exists(held) && System.nanoTime() - until < 0) {
-            LockSupport.parkNanos(LOOK);
+            LockSupport.parkNanos(POLL);
         }
     }
 
@@ -113,6 +104,6 @@ public final class Hold extends RemoteInstrument {
 
     @Override
     public void remoteMessageReceived(ActorRef recipient, Object message, ActorRef sender, int size, long time) {
-        pass(When.HEARS, message);
+        pass(When.RECEIVES, message);
     }
 }

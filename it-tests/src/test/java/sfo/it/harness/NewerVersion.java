@@ -34,14 +34,14 @@ import sfo.agent.rules.backup.BackupParts;
 import sfo.protocol.events.StoredEvent;
 import sfo.protocol.json.Json;
 
-/** What a version of the agent leaves that is newer than the product: made by Akka, and by the appliance's own key. */
+/** Stores journal events and config backups as a future version would. */
 public final class NewerVersion {
     private static final long LIMIT = 60;
 
     /** The product has no such event. */
     public record Moved(long ordinal, String to) implements StoredEvent {}
 
-    /** Told whether it is to store one more (1, or 0); the answer is all that are stored then. */
+    /** Stores as many events as its command says (0 or 1), and reports all stored events. */
     private static final class Entity extends EventSourcedBehavior<Integer, StoredEvent, List<StoredEvent>> {
         private final CompletableFuture<List<StoredEvent>> all;
 
@@ -95,7 +95,7 @@ public final class NewerVersion {
         return with(data, entity, 0);
     }
 
-    /** Adds one to them that the product does not know. */
+    /** Appends an event that the product does not know. */
     public static void addEvent(Path data, String entity) throws Exception {
         with(data, entity, 1);
     }
@@ -120,11 +120,7 @@ public final class NewerVersion {
         }
     }
 
-    /**
-     * Beside an appliance's newest backup in that folder one that is newer, and of a format that the product can't read.
-     *
-     * @param key the appliance's own
-     */
+    /** Adds a newest backup, validly signed with the appliance's key, in a format that the product cannot read. */
     public static void addBackup(Path folder, Path key) throws IOException, GeneralSecurityException {
         Path newest;
         try (Stream<Path> files = Files.list(folder)) {
@@ -134,7 +130,7 @@ public final class NewerVersion {
         }
         List<String> lines = Files.readAllLines(newest);
         ObjectNode header = (ObjectNode) Json.MAPPER.readTree(lines.get(0));
-        // many after it: those that the appliance goes on to make stay older
+        // It stays newer than the backups that the appliance makes later.
         long sequence = header.path("sequence").asLong() + 100_000;
         header.put("format", 2).put("sequence", sequence);
         String signed = Json.text(header);

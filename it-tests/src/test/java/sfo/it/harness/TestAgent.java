@@ -8,6 +8,7 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,13 +16,13 @@ import sfo.agent.boot.Main;
 import sfo.agent.membership.Membership;
 import sfo.agent.runtime.AgentContext;
 import sfo.agent.runtime.Part;
-import sfo.agent.startup.StartRefused;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Unchecked;
 import sfo.protocol.peer.PeerMessage;
 
 /**
- * The product's main with one part, which does what its standard input says: {@code down NAME}, {@code saga open},
- * {@code saga closed}, {@code say NAME WORD} (the other one logs {@code heard WORD from NAME}; the product's has no such
- * message), {@code restart}.
+ * An agent without groups that takes commands on its standard input: {@code down NAME}, {@code saga open},
+ * {@code saga closed}, {@code restart} and {@code say NAME WORD}. The last one sends a message that the product does not know.
  */
 public final class TestAgent implements Part {
     private static final Logger log = LoggerFactory.getLogger("sfo.it.TestAgent");
@@ -34,14 +35,17 @@ public final class TestAgent implements Part {
 
     private TestAgent() {}
 
-    public static void main(String[] words) {
-        TestAgent part = new TestAgent();
-        try {
-            Main.run(Path.of(words[0]), settings -> List.of(part));
-        } catch (StartRefused e) {
-            System.err.println(e.getMessage());
-            System.exit(3);
-        }
+    /** Arguments: {@code --config FILE}. */
+    public static void main(String[] arguments) {
+        Main.run(Path.of(arguments[1]), settings -> List.of(new TestAgent()));
+    }
+
+    public static void tell(Node node, String command) {
+        Unchecked.run(() -> node.local()
+                .process()
+                .outputWriter(StandardCharsets.UTF_8)
+                .append(command + "\n")
+                .flush());
     }
 
     @Override
@@ -77,10 +81,11 @@ public final class TestAgent implements Part {
         } catch (IOException e) {
             log.error("stdin", e);
         }
+        Runtime.getRuntime().halt(137); // The test has ended.
     }
 
     private void obey(List<String> words) {
-        AgentContext context = java.util.Objects.requireNonNull(agent);
+        AgentContext context = Objects.requireNonNull(agent);
         switch (words.get(0)) {
             case "down" -> context.membership().tell(new Membership.DownAppliance(words.get(1)));
             case "saga" -> sagaIsOpen = words.get(1).equals("open");

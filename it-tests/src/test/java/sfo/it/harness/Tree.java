@@ -1,5 +1,7 @@
 package sfo.it.harness;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -14,16 +16,16 @@ import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** All files below a folder with their content, read without the product: what a host is, where hosts are folders. */
+/** The files of an embedded host and their content, read without the product. */
 public final class Tree {
     private static final Pattern CLAIM = Pattern.compile("\"claim\"\\s*:\\s*\\{[^}]*}");
-    /** Of a secondary whose primary is gone: nobody can connect to that export any more. */
+    /** The export of a replica that has lost its primary. */
     private static final Pattern EXPORT = Pattern.compile("\"export\":\"[^\"]*\",\"peer\":\"\"");
 
-    /** By what one mirror is told from the next between the same two. */
+    /** The fields that differ between two connections of one mirror. */
     private static final Pattern MIRROR = Pattern.compile("\"(export|since)\":\"[^\"]*\"|\"peerBoot\":\\d+");
 
-    /** What a process that died was about to rename into its place: the next one writes over it, and none reads it. */
+    /** A temporary file that a killed process has left. Nothing reads it. */
     private static final Pattern HALF_WRITTEN = Pattern.compile(".*/\\.[^/]+\\.new");
 
     private final NavigableMap<String, String> files;
@@ -32,7 +34,6 @@ public final class Tree {
         this.files = files;
     }
 
-    /** Everything, to the byte. */
     public static Tree of(Path root) {
         NavigableMap<String, String> files = new TreeMap<>();
         try (Stream<Path> walk = Files.walk(root)) {
@@ -50,33 +51,29 @@ public final class Tree {
         return new Tree(files);
     }
 
-    /**
-     * But for what a failover leaves that was rolled back: the highest claim that a replica has seen never goes back, the
-     * name of an export that lost its primary goes with it, and the content of a replica that was promoted counts as it does to I2: not at all.
-     */
-    public Tree withoutReplicasContent() {
+    /** Ignores what a rollback need not restore (I2): a replica's content, its highest claim and its unused export. */
+    private Tree afterRollback() {
         return replicas(Tree::unclaimed);
     }
 
-    /** But for what an undo leaves: a mirror as before, made anew. */
-    public Tree withoutMirrorsNames() {
+    /** Also ignores that the mirror has a new connection. */
+    public Tree afterUndo() {
         return replicas(text -> MIRROR.matcher(unclaimed(text)).replaceAll("ANY"));
     }
 
-    /** Without their content; {@code told} is what is kept of what is on record of them. */
-    private Tree replicas(UnaryOperator<String> told) {
+    private Tree replicas(UnaryOperator<String> normalize) {
         NavigableMap<String, String> rest = new TreeMap<>();
         files.forEach((name, text) -> {
             if (!name.contains("/data/")) {
                 boolean record = name.endsWith("/record.json") || name.startsWith("run/mirrors/");
-                rest.put(name, record ? told.apply(text) : text);
+                rest.put(name, record ? normalize.apply(text) : text);
             }
         });
         return new Tree(rest);
     }
 
-    /** But for what runs, of which a boot leaves nothing. */
-    public Tree withoutWhatRuns() {
+    /** Ignores the runtime state. */
+    public Tree afterBoot() {
         NavigableMap<String, String> rest = new TreeMap<>();
         files.forEach((name, text) -> {
             if (!name.startsWith("run/")) {
@@ -109,7 +106,12 @@ public final class Tree {
         return lines;
     }
 
-    public int size() {
-        return files.size();
+    public void assertUnchangedIn(Tree later) {
+        assertThat(files).as("files of the host").isNotEmpty();
+        assertThat(differences(later)).as("changes to the host").isEmpty();
+    }
+
+    public void assertRolledBackIn(Tree later) {
+        afterRollback().assertUnchangedIn(later.afterRollback());
     }
 }

@@ -2,31 +2,29 @@ package sfo.it.harness;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
 import java.util.List;
-import java.util.NavigableSet;
-import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
-import sfo.ops.embedded.World;
+import java.util.function.Supplier;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Unchecked;
 
-/** Looks every two milliseconds who answers for a pair's failover address. */
+/** Samples every two milliseconds which embedded appliances answer on the failover address. */
 public final class WireWatch implements AutoCloseable {
-    private final World world;
-    private final NavigableSet<String> held = new ConcurrentSkipListSet<>();
-    private final AtomicLong worst = new AtomicLong();
-    private final AtomicLong gaps = new AtomicLong();
-    private final AtomicLong looks = new AtomicLong();
+    private final Supplier<List<Node>> answering;
+    private final Set<List<Node>> samples = ConcurrentHashMap.newKeySet();
     private final Thread thread = new Thread(this::watch, "wire watch");
     private volatile boolean closed;
 
-    private WireWatch(World world) {
-        this.world = world;
+    private WireWatch(Supplier<List<Node>> answering) {
+        this.answering = answering;
     }
 
-    public static WireWatch of(Pair pair) {
-        WireWatch watch = new WireWatch(pair.world);
+    public static WireWatch start(Supplier<List<Node>> answering) {
+        WireWatch watch = new WireWatch(answering);
+        watch.sample();
         watch.thread.setDaemon(true);
         watch.thread.start();
         return watch;
@@ -34,51 +32,44 @@ public final class WireWatch implements AutoCloseable {
 
     private void watch() {
         while (!closed) {
-            try {
-                List<World.Wire> holders = world.holders(Pair.ADDRESS);
-                if (holders.size() > 1) {
-                    // read one after the other: only what holds still counts as two at once
-                    holders = world.holders(Pair.ADDRESS);
-                }
-                holders.forEach(wire -> held.add(wire.appliance()));
-                worst.accumulateAndGet(holders.size(), Math::max);
-                gaps.addAndGet(holders.isEmpty() ? 1 : 0);
-                looks.incrementAndGet();
-            } catch (IOException e) {
-                // a file was replaced while it was read: the next look sees it
-            }
+            sample();
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
         }
     }
 
-    /** Everyone who ever answered. */
-    public NavigableSet<String> everHeld() {
-        requireSamples();
-        return held;
+    private void sample() {
+        List<Node> nodes = answering.get();
+        // The appliances are read one after the other, so an overlap counts only if it persists.
+        samples.add(nodes.size() > 1 ? answering.get() : nodes);
     }
 
-    /** How many answered at once, at worst. */
-    public long worst() {
-        requireSamples();
-        return worst.get();
+    private Set<List<Node>> finish() {
+        assertThat(thread.isAlive()).as("the sampling thread is running").isTrue();
+        close();
+        sample();
+        return samples;
     }
 
-    /** How often nobody answered. */
-    public long gaps() {
-        requireSamples();
-        return gaps.get();
+    /** Ends the watch. No other appliance has answered, and never two at once. */
+    public void assertOneAtATime(Node... allowed) {
+        assertThat(finish())
+                .allMatch(nodes -> nodes.size() <= 1 && List.of(allowed).containsAll(nodes));
+        assertThat(samples).as("an appliance has answered").anyMatch(nodes -> !nodes.isEmpty());
     }
 
-    /** Without samples, any upper bound would hold. */
-    private void requireSamples() {
-        assertThat(looks.get()).as("samples of the failover address").isPositive();
-        assertThat(closed || thread.isAlive())
-                .as("the sampling thread is running")
-                .isTrue();
+    /** Ends the watch. This appliance alone has answered, in every sample. */
+    public void assertUninterrupted(Node active) {
+        assertThat(finish()).containsExactly(List.of(active));
+    }
+
+    /** Ends the watch. No appliance has answered. */
+    public void assertSilent() {
+        assertThat(finish()).containsExactly(List.of());
     }
 
     @Override
     public void close() {
         closed = true;
+        Unchecked.run(thread::join);
     }
 }

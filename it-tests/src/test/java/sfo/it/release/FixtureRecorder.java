@@ -3,14 +3,15 @@ package sfo.it.release;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import sfo.agent.lab.Lab;
-import sfo.agent.lab.NamespaceLab;
-import sfo.agent.lab.Sfo;
-import sfo.it.harness.Appliance;
-import sfo.it.harness.Pair;
+import sfo.it.cluster.Cluster;
+import sfo.it.cluster.ClusterSpec;
+import sfo.it.cluster.EmbeddedCluster;
+import sfo.it.cluster.Need;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Shell;
+import sfo.it.cluster.Wait;
 import sfo.it.vm.DrbdFixtureRecorder;
 import sfo.testing.Released;
 
@@ -40,105 +41,97 @@ public final class FixtureRecorder {
 
     /** Archives an embedded pair after a power cut of both appliances, with what the active one reported last. */
     private void recordPair(String state) throws Exception {
-        Path folder = Files.createTempDirectory("sfo-fixture");
-        try (Pair pair = Pair.off(folder)) {
-            serve(pair, folder);
-            pair.a.must("target", "create", Pair.GROUP, "disk", "--volume", "tank", "--size", "16M");
-            pair.a.must("auto", "create", Pair.GROUP, "scrub", "--scrub", "--volume", "tank", "--at", "@monthly");
-            pair.a.must("auto", "disable", "scrub");
+        try (EmbeddedCluster cluster = embeddedSpec().serve().embedded()) {
+            Node a = cluster.node("a");
+            Node b = cluster.node("b");
+            a.sfo.must("target create web disk --volume tank --size 16M");
+            a.sfo.must("auto create web scrub --scrub --volume tank --at @monthly");
+            a.sfo.must("auto disable scrub");
             if (format2) {
-                editUntilCompacted(pair);
+                editUntilCompacted(cluster);
             }
-            pair.a.must("backup", "now");
-            Appliance active = pair.a;
+            a.sfo.must("backup now");
             if (state.equals("normal")) {
-                Files.write(out.resolve("json-output.txt"), JsonOutput.fields(pair));
+                Files.write(out.resolve("json-output.txt"), JsonOutput.fields(a, b));
+                archive(cluster, a, state);
             } else {
-                pair.failedOver();
-                active = pair.b;
+                cluster.failOver();
+                cluster.prepareUndo();
+                archive(cluster, b, state);
             }
-            archive(pair, active, folder, state);
-        } finally {
-            Release.run(List.of("rm", "-rf", folder.toString()));
         }
     }
 
     /** Three members after an automatic failover to b, which has moved the replica to the spare c. */
     private void recordAutomaticFailover() throws Exception {
-        Path folder = Files.createTempDirectory("sfo-fixture");
-        try (Pair three = Pair.off(folder, "a", "b", "c")) {
-            Fixtures.enableAlerts(folder, "b");
-            serve(three, folder, "--lease", "4");
-            three.a.must("group", "set", Pair.GROUP, "--auto-failover", "on");
-            three.a.must("backup", "now");
-            three.until("b is ready", three::isNormal);
-            three.cutPower(three.a);
-            three.until("b serves", () -> three.serves(three.b));
-            three.until("c has the replica", () -> three.replicating(three.appliance("c"), "SECONDARY"));
-            three.until(
-                    "b has stored an alert", () -> Files.exists(three.b.data().resolve("alerts.json")));
-            archive(three, three.b, folder, "automatic");
-        } finally {
-            Release.run(List.of("rm", "-rf", folder.toString()));
+        ClusterSpec spec = embeddedSpec().nodes("a", "b", "c").group("--lease 5");
+        spec.beforeStart(cluster -> Fixtures.enableAlerts(cluster.node("b")));
+        try (EmbeddedCluster cluster = spec.serve().embedded()) {
+            Node a = cluster.node("a");
+            Node b = cluster.node("b");
+            a.sfo.must("group set web --auto-failover on");
+            a.sfo.must("backup now");
+            cluster.awaitNormal();
+            a.cutPower();
+            b.sfo.awaitServing();
+            cluster.awaitMirrors(b, cluster.node("c"));
+            Wait.until("b has stored an alert", () -> Files.exists(b.data().resolve("alerts.json")));
+            archive(cluster, b, "automatic");
         }
     }
 
-    private void serve(Pair pair, Path folder, String... options) throws Exception {
-        String keys = folder.resolve("keys").toString();
-        Release.run(List.of("rm", "-r", keys));
-        List<String> command = new ArrayList<>(List.of(release.launcher().toString(), "agent", "keys", "--out", keys));
-        pair.all.forEach(appliance -> command.add(appliance.name()));
-        Release.run(command);
-        pair.all.forEach(appliance -> appliance.useBuild(release.checkout()));
-        pair.serve(options);
+    /** The keys are archived too, so the release generates them. */
+    private ClusterSpec embeddedSpec() {
+        return ClusterSpec.needing(Need.SIMULATED_HOSTS)
+                .groupName(Fixtures.GROUP)
+                .beforeStart(cluster -> {
+                    release.install(cluster);
+                    Shell.LOCAL.sh("rm -r '%1$s'; '%2$s' agent keys --out '%1$s' %3$s"
+                            .formatted(
+                                    cluster.folder().resolve("keys"),
+                                    release.launcher(),
+                                    String.join(" ", cluster.spec.names())));
+                });
     }
 
-    private static void editUntilCompacted(Pair pair) throws Exception {
+    private static void editUntilCompacted(Cluster cluster) {
         for (int edit = 0; edit < 55; edit++) {
-            pair.a.must("share", "create", Pair.GROUP, "passing", "--nfs", "--volume", "tank");
-            pair.a.must("share", "destroy", Pair.GROUP, "passing", "-y");
+            cluster.home().sfo.must("share create web passing --nfs --volume tank");
+            cluster.home().sfo.must("share destroy web passing -y");
         }
-        for (Appliance appliance : pair.all) {
-            Release.run(List.of(
-                    "grep",
-                    "-rqi",
-                    "compacted",
-                    appliance.data().resolve("journal").toString()));
-        }
+        cluster.nodes().forEach(node -> node.output("grep", "-rqi", "compacted", node.data() + "/journal"));
     }
 
-    private void archive(Pair pair, Appliance active, Path folder, String state) throws Exception {
-        pair.write("records", state);
+    private void archive(EmbeddedCluster cluster, Node active, String state) throws Exception {
+        cluster.write(state);
         Fixtures.writeReport(
-                folder,
-                pair.group(active),
-                active.must("history").json(),
-                active.must("backup", "list").json());
-        pair.all.forEach(Appliance::kill);
-        pair.all.forEach(pair::cutPower);
+                cluster.folder(),
+                active.sfo.status().group(),
+                active.sfo.history(),
+                active.sfo.must("backup list").json());
+        cluster.nodes().forEach(Node::killAgent);
+        cluster.nodes().forEach(Node::cutPower);
         List<String> directories = new ArrayList<>(List.of("world"));
-        pair.all.forEach(appliance -> directories.add(appliance.name() + "/data"));
-        Fixtures.pack(folder, out.resolve(state + ".tar.gz"), directories);
+        cluster.nodes().forEach(node -> directories.add(node + "/data"));
+        Fixtures.pack(cluster.folder(), out.resolve(state + ".tar.gz"), directories);
     }
 
     /** Saves the records of a real mirror in each role, and the claim file on its volume. */
-    private void recordMirror() throws Exception {
-        try (NamespaceLab lab = NamespaceLab.make(false)) {
-            release.serve(lab);
-            saveRecord(lab, "a", "primary");
-            saveRecord(lab, "b", "secondary");
-            lab.cutPower("a");
-            new Sfo(lab).awaitDone("b", Duration.ofMinutes(1), "failover", Lab.GROUP);
-            saveRecord(lab, "b", "promoted");
-            Files.writeString(
-                    out.resolve("claim"),
-                    Release.run(lab.inside("b", List.of("cat", "/srv/sfo/demo/tank/.sfo/claim"))));
+    private void recordMirror() throws IOException {
+        ClusterSpec spec = ClusterSpec.needing(Need.REAL_SERVERS, Need.LOCAL_AGENTS);
+        try (Cluster cluster = spec.beforeStart(release::install).serve()) {
+            Node b = cluster.node("b");
+            saveRecord(cluster.home(), "primary");
+            saveRecord(b, "secondary");
+            cluster.failOverTo(b);
+            saveRecord(b, "promoted");
+            Files.writeString(out.resolve("claim"), b.output("cat", Cluster.TANK + "/.sfo/claim"));
         }
     }
 
-    private void saveRecord(NamespaceLab lab, String appliance, String role) throws IOException {
+    private void saveRecord(Node node, String role) throws IOException {
         Files.write(
                 out.resolve("mirror-" + role + ".json"),
-                Files.readAllBytes(lab.folder().resolve(appliance + "/data/mirror/mirror/demo/tank.json")));
+                Files.readAllBytes(node.data().resolve("mirror/mirror/demo/tank.json")));
     }
 }

@@ -4,15 +4,18 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import sfo.it.cluster.Node;
 import sfo.ops.api.HostException;
 import sfo.protocol.json.Json;
 
 /** Archives of what the appliances of a release stored, with what the active appliance reported last. */
 public final class Fixtures {
+    /** The group in the archives of embedded appliances. */
+    static final String GROUP = "web";
+
     private static final String REPORTED = "reported.json";
 
     private Fixtures() {}
@@ -23,11 +26,8 @@ public final class Fixtures {
     }
 
     /** An agent tracks alerts only if it has a channel. */
-    static void enableAlerts(Path folder, String appliance) throws IOException {
-        Files.writeString(
-                folder.resolve(appliance + "/sfo.conf"),
-                "sfo.alerts.command = [ /bin/true ]\n",
-                StandardOpenOption.APPEND);
+    static void enableAlerts(Node node) {
+        node.addSettings("sfo.alerts.command = [ /bin/true ]");
     }
 
     /** Packs the report, the keys and the given directories below {@code folder}. */

@@ -4,8 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import sfo.it.harness.Appliance;
-import sfo.it.harness.Pair;
+import sfo.it.cluster.Node;
 
 /** The shape of what the read-only commands print with {@code --json}. */
 final class JsonOutput {
@@ -26,19 +25,16 @@ final class JsonOutput {
     private JsonOutput() {}
 
     /** One line for each field of a pair in the normal state: appliance, command, path and type. */
-    static Set<String> fields(Pair pair) {
+    static Set<String> fields(Node active, Node standby) {
         Set<String> lines = new TreeSet<>();
-        COMMANDS.forEach(command -> add(pair.a, command, lines));
-        List.of("checkpoint show web", "backup now", "undo web").forEach(command -> add(pair.a, command, lines));
-        List.of("plan web", "failover web --dry-run").forEach(command -> add(pair.b, command, lines));
+        COMMANDS.forEach(command -> add(active, command, lines));
+        List.of("checkpoint show web", "backup now", "undo web").forEach(command -> add(active, command, lines));
+        List.of("plan web", "failover web --dry-run").forEach(command -> add(standby, command, lines));
         return lines;
     }
 
-    private static void add(Appliance appliance, String command, Set<String> lines) {
-        add(
-                appliance.name() + ": " + command + " ",
-                appliance.sfo(command.split(" ")).json(),
-                lines);
+    private static void add(Node appliance, String command, Set<String> lines) {
+        add(appliance.name() + ": " + command + " ", appliance.sfo.run(command).json(), lines);
     }
 
     private static void add(String path, JsonNode node, Set<String> lines) {

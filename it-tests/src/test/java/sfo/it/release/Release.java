@@ -1,12 +1,11 @@
 package sfo.it.release;
 
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
-import sfo.agent.lab.Lab;
-import sfo.agent.lab.NamespaceLab;
-import sfo.agent.lab.Sfo;
+import java.util.stream.Stream;
+import sfo.it.cluster.Cluster;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
@@ -14,7 +13,13 @@ import sfo.testing.Released;
 
 /** A built checkout of a released commit. */
 public record Release(Path checkout) {
-    public static Release build(Released released) throws HostException {
+    static final Released NEWEST = Collections.max(List.of(Released.values()));
+
+    static Stream<Released> older() {
+        return Stream.of(Released.values()).filter(released -> released != NEWEST);
+    }
+
+    public static synchronized Release build(Released released) throws HostException {
         return new Release(Path.of(
                 run(List.of(Path.of("bin/build-release").toAbsolutePath().toString(), released.commit))
                         .strip()));
@@ -28,22 +33,8 @@ public record Release(Path checkout) {
         return checkout.resolve("agent/bin/sfo");
     }
 
-    void powerOn(NamespaceLab lab, String appliance) throws IOException {
-        lab.boot(appliance);
-        lab.startAgent(appliance, launcher());
-    }
-
-    /** Starts this release on both appliances, with a mirrored volume that a serves by NFS and SMB. */
-    void serve(NamespaceLab lab) throws IOException {
-        Duration limit = Duration.ofMinutes(2);
-        Sfo sfo = new Sfo(lab);
-        powerOn(lab, "a");
-        powerOn(lab, "b");
-        sfo.createGroup(limit);
-        for (List<String> command : lab.served().subList(1, lab.served().size())) {
-            sfo.must("a", command.toArray(String[]::new));
-        }
-        sfo.awaitMirrors("a", "b", limit);
-        sfo.awaitDone("b", limit, "check", Lab.GROUP);
+    /** Makes every appliance start this release. */
+    public void install(Cluster cluster) {
+        cluster.nodes().forEach(node -> node.agent.useBuild(checkout));
     }
 }

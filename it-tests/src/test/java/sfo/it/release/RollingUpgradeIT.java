@@ -2,21 +2,14 @@ package sfo.it.release;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
-import sfo.agent.lab.Lab;
-import sfo.agent.lab.NamespaceLab;
-import sfo.agent.lab.Sfo;
-import sfo.agent.lab.Workload;
-import sfo.it.harness.Labs;
-import sfo.ops.api.Call;
-import sfo.ops.api.HostException;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.RunningClient;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.Shell;
 import sfo.ops.exec.Exec;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
@@ -24,110 +17,74 @@ import sfo.testing.Released;
 
 /** Upgrades a pair from each release, one member at a time, while an NFS client writes. */
 @HostTest
+@LongTest
 @Tag("I4")
 @Tag("I5")
-@Timeout(900)
-class RollingUpgradeIT {
-    private static final Duration LIMIT = Duration.ofMinutes(2);
+class RollingUpgradeIT extends Scenario {
+    private static final String SERVER_PIDS = "pgrep -ox smbd; pgrep -ox ganesha.nfsd";
 
-    private Release release;
-    private NamespaceLab lab;
-    private Sfo sfo;
-
-    private void serveWith(Released released) throws Exception {
-        Labs.assumePossible("git", "mkfs.xfs", "mkfs.btrfs");
-        release = Release.build(released);
-        lab = NamespaceLab.make(false);
-        sfo = new Sfo(lab);
-        release.serve(lab);
-    }
-
-    @AfterEach
-    void close() {
-        if (lab != null) {
-            lab.close();
-        }
+    /** During the first upgrade, b is the active appliance. */
+    @ParameterizedTest(name = "{0} first")
+    @ValueSource(strings = {"b", "a"})
+    void fromTheNewestRelease(String first) throws Exception {
+        upgradeInOrder(Release.NEWEST, first);
     }
 
     @ParameterizedTest
-    @EnumSource
-    void theActiveApplianceIsUpgradedFirst(Released released) throws Exception {
-        upgradeInOrder(released, "b", "a");
+    @MethodSource("sfo.it.release.Release#older")
+    void fromOlderReleases(Released released) throws Exception {
+        upgradeInOrder(released, "b");
+        upgradeInOrder(released, "a");
     }
 
-    @ParameterizedTest
-    @EnumSource
-    @LongTest
-    void theStandbyIsUpgradedFirst(Released released) throws Exception {
-        upgradeInOrder(released, "a", "b");
-    }
+    private void upgradeInOrder(Released released, String firstName) throws Exception {
+        create(localServers().tools("git", "mkfs.xfs", "mkfs.btrfs"));
+        Node first = cluster.node(firstName);
+        Node second = cluster.peerOf(first);
+        Release release = Release.build(released);
+        release.install(cluster);
+        cluster.serve();
+        RunningClient writer = cluster.startWriter("records");
+        writer.awaitWrite();
+        cluster.failOverTo(b);
+        writer.awaitWrite();
+        a.start();
+        cluster.awaitMirrors(b, a);
 
-    private void upgradeInOrder(Released released, String first, String second) throws Exception {
-        serveWith(released);
-        try (Workload client = lab.nfsClient("n", "records")) {
-            client.start();
-            awaitWrite(client);
-            lab.cutPower("a");
-            sfo.awaitDone("b", LIMIT, "failover", Lab.GROUP);
-            awaitWrite(client);
-            release.powerOn(lab, "a");
-            sfo.awaitMirrors("b", "a", LIMIT);
+        String servers = b.sh(SERVER_PIDS);
+        upgrade(first, writer);
+        b.sfo.awaitDryRun("undo demo");
+        assertThat(b.sh(SERVER_PIDS)).as("an upgrade restarts no server").isEqualTo(servers);
+        releasedClient(release, b, 0, "undo demo");
+        cluster.awaitMirrors(a, b);
+        writer.awaitWrite();
 
-            String servers = serverProcesses("b");
-            upgrade(first, client);
-            sfo.awaitDone("b", LIMIT, "undo", Lab.GROUP, "--dry-run");
-            assertThat(serverProcesses("b")).as("an upgrade restarts no server").isEqualTo(servers);
-            assertThat(releasedClient("b", "undo demo").exit()).isZero();
-            sfo.awaitMirrors("a", "b", LIMIT);
-            awaitWrite(client);
-
-            String create = "group create other --member a --member b --home " + first
-                    + " --nic a=eth0 --nic b=eth0 --address 10.77.0.101/24 --gateway 10.77.0.254 -y --json";
-            if (released == Released.V0_1_0_SNAPSHOT) {
-                // That release cannot take over any group without mkfs.xfs.
-                String tool = Exec.find("mkfs.xfs").orElseThrow().toString();
-                Release.run(lab.inside(second, List.of("mount", "--bind", "/dev/null", tool)));
-                Exec.Output refused = releasedClient(first, create);
-                assertThat(refused.exit()).as("%s", refused).isEqualTo(3);
-                assertThat(refused.out()).contains("upgrade the agent on " + second);
-            }
-
-            upgrade(second, client);
-            sfo.awaitDone("b", LIMIT, "check", Lab.GROUP);
-            sfo.must(first, create.split(" "));
-            client.stop();
-            Workload.Verdict verdict = client.verify();
-            assertThat(verdict.acknowledged()).isPositive();
-            assertThat(verdict.lost()).isEmpty();
+        String create = "group create other --member a --member b --home " + first
+                + " --nic a=eth0 --nic b=eth0 --address 10.77.0.101/24 --gateway 10.77.0.254 -y";
+        if (released == Released.V0_1_0_SNAPSHOT) {
+            // That release cannot take over any group without mkfs.xfs.
+            second.sh("mount --bind /dev/null " + Exec.find("mkfs.xfs").orElseThrow());
+            assertThat(releasedClient(release, first, 3, create + " --json"))
+                    .contains("upgrade the agent on " + second);
         }
+        upgrade(second, writer);
+        b.sfo.awaitCheck();
+        first.sfo.must(create);
+        writer.assertNothingLost();
     }
 
-    private String serverProcesses(String appliance) throws HostException {
-        return new Exec()
-                .need(
-                        Call.within(LIMIT),
-                        lab.inside(appliance, List.of("sh", "-ec", "pgrep -ox smbd; pgrep -ox ganesha.nfsd")),
-                        "");
+    private void upgrade(Node node, RunningClient writer) {
+        node.killAgent();
+        writer.awaitWrite();
+        node.agent.useCurrentBuild();
+        cluster.start();
+        writer.awaitWrite();
     }
 
-    private void upgrade(String appliance, Workload client) throws Exception {
-        lab.killAgent(appliance);
-        awaitWrite(client);
-        lab.startAgent(appliance);
-        sfo.await(appliance, "the upgraded agent has joined", LIMIT, Sfo::allUp);
-        awaitWrite(client);
-    }
-
-    private Exec.Output releasedClient(String appliance, String command) throws HostException {
-        List<String> argv = new ArrayList<>(List.of(
-                release.launcher().toString(), "--socket", lab.socket(appliance).toString()));
-        argv.addAll(List.of(command.split(" ")));
-        return new Exec().run(Call.within(LIMIT), argv, "");
-    }
-
-    private static void awaitWrite(Workload client) throws InterruptedException {
-        assertThat(client.log().awaitAfter(System.nanoTime(), LIMIT))
-                .as("the client writes")
-                .isTrue();
+    private static String releasedClient(Release release, Node node, int exit, String command) {
+        Exec.Output output = Shell.LOCAL.exec(
+                "sh", "-c", "'%s' --socket '%s' %s".formatted(release.launcher(), node.socket(), command));
+        assertThat(output.exit()).as("%s", output).isEqualTo(exit);
+        return output.out();
     }
 }

@@ -1,25 +1,23 @@
 package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static sfo.it.harness.Pair.GROUP;
 
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import sfo.it.harness.Pair;
+import sfo.it.cluster.ClusterSpec;
+import sfo.it.cluster.Need;
+import sfo.it.cluster.RunningClient;
+import sfo.it.cluster.Scenario;
 import sfo.it.harness.Reply;
+import sfo.testing.LongTest;
 
 /** A group that is created and changed from a file. */
-@Timeout(300)
-class ApplyIT {
+@LongTest
+class ApplyIT extends Scenario {
     private static final String FIRST = """
-            group = web
+            group = demo
             members = [ a, b ]
             interfaces = [ { addresses = [ "10.77.0.100/24" ], gateways = [ "10.77.0.254" ], nics { a = eth0, b = eth0 } } ]
             volumes = [ { name = tank, size = 128M } ]
@@ -42,13 +40,9 @@ class ApplyIT {
                     .replace("0 4 * * 0\"", "0 5 * * 0\", disabled = true")
             + "nfs-lease = 30, durability = relaxed\n";
 
-    @TempDir
-    Path folder;
-
-    private String[] apply(String text, String... options) throws IOException {
-        Path file = Files.writeString(folder.resolve("web.conf"), text);
-        return Stream.concat(Stream.of("apply", file.toString(), "-y"), Stream.of(options))
-                .toArray(String[]::new);
+    /** Writes the file, and returns the command that applies it. */
+    private String apply(String text) throws IOException {
+        return "apply -y " + Files.writeString(cluster.folder().resolve("demo.conf"), text);
     }
 
     private static boolean changed(Reply reply) {
@@ -60,53 +54,37 @@ class ApplyIT {
     }
 
     @Test
-    void aFileCreatesAGroupAndKeepsItUpToDate() throws IOException {
-        try (Pair pair = Pair.off(folder)) {
-            pair.all.forEach(appliance -> appliance.start());
-            pair.until("all agents answer", Duration.ofMinutes(2), pair::allUp);
-            assertThat(pair.a
-                            .sfo(apply(FIRST + "lease = 1"))
-                            .json()
-                            .at("/body/problems/0/line")
-                            .asInt())
-                    .isEqualTo(12);
-            assertThat(changed(pair.a.must(apply(FIRST, "--dry-run")))).isTrue();
-            assertThat(pair.a.sfo("export", GROUP).codes()).containsExactly("NOT-FOUND");
+    void fileCreatesAGroupAndKeepsItUpToDate() throws IOException {
+        create(ClusterSpec.needing(Need.LOCAL_AGENTS));
+        cluster.start();
+        Reply invalid = a.sfo.run(apply(FIRST + "lease = 1"));
+        assertThat(invalid.json().at("/body/problems/0/line").asInt()).isEqualTo(12);
+        assertThat(changed(a.sfo.must(apply(FIRST), "--dry-run"))).isTrue();
+        assertThat(a.sfo.run("export demo").codes()).containsExactly("NOT-FOUND");
 
-            String[] first = apply(FIRST);
-            pair.b.sfo(first); // A member on a busy machine may be too slow to agree at first.
-            pair.b.must(first);
-            pair.normal();
-            pair.write("records", "kept");
-            assertThat(actions(pair.a.must(first))).isEmpty();
-            assertThat(pair.a.sfo("share", "create", GROUP, "s", "--smb").codes())
-                    .containsExactly("ALREADY-EXISTS");
-            assertThat(pair.a
-                            .sfo("cdp", "create", GROUP + "/tank", "--size", "64M")
-                            .codes())
-                    .containsExactly("ALREADY-EXISTS");
-            assertThat(pair.a.sfo("target", "destroy", GROUP, "none", "-y").codes())
-                    .containsExactly("NOT-FOUND");
+        b.sfo.must(apply(FIRST));
+        cluster.awaitReady(a);
+        RunningClient writer = cluster.startWriter("records");
+        writer.awaitWrite();
+        assertThat(actions(a.sfo.must(apply(FIRST)))).isEmpty();
+        assertThat(a.sfo.run("share create demo s --smb").codes()).containsExactly("ALREADY-EXISTS");
+        assertThat(a.sfo.run("cdp create demo/tank --size 64M").codes()).containsExactly("ALREADY-EXISTS");
+        assertThat(a.sfo.run("target destroy demo none -y").codes()).containsExactly("NOT-FOUND");
 
-            assertThat(changed(pair.b.must(apply(SECOND)))).isTrue();
-            Reply again = pair.a.must(apply(SECOND));
-            assertThat(changed(again)).isFalse();
-            assertThat(actions(again)).containsExactly("KEEP", "KEEP");
-            assertThat(actions(pair.a.must(apply(SECOND, "--prune")))).containsExactly("REMOVE", "REMOVE");
+        assertThat(changed(b.sfo.must(apply(SECOND)))).isTrue();
+        Reply again = a.sfo.must(apply(SECOND));
+        assertThat(changed(again)).isFalse();
+        assertThat(actions(again)).containsExactly("KEEP", "KEEP");
+        assertThat(actions(a.sfo.must(apply(SECOND), "--prune"))).containsExactly("REMOVE", "REMOVE");
+        String export = a.sfo.must("export demo").out();
+        assertThat(actions(a.sfo.must(apply(export), "--prune"))).isEmpty();
+        writer.assertNothingLost();
 
-            String export = pair.a.must("export", GROUP).out();
-            assertThat(actions(pair.a.must(apply(export, "--prune")))).isEmpty();
-            assertThat(pair.read("records")).isEqualTo("kept");
-
-            pair.normal();
-            pair.until(
-                    "the group has moved",
-                    () -> pair.a.sfo("move", GROUP, "--to", "b", "-y").exit() == 0);
-            assertThat(pair.state(pair.b)).isEqualTo("FAILED_OVER");
-            assertThat(pair.group(pair.b).path("moved").asBoolean()).isTrue();
-            assertThat(pair.a.must("history", GROUP).json().findValuesAsText("moved"))
-                    .containsExactly("true");
-            assertThat(actions(pair.b.must(apply(export)))).isEmpty();
-        }
+        cluster.awaitReady(a);
+        a.sfo.whenReady("move demo --to b -y");
+        assertThat(b.sfo.status().state()).isEqualTo("FAILED_OVER");
+        assertThat(b.sfo.status().group().path("moved").asBoolean()).isTrue();
+        assertThat(a.sfo.history().findValuesAsText("moved")).containsExactly("true");
+        assertThat(actions(b.sfo.must(apply(export)))).isEmpty();
     }
 }

@@ -3,208 +3,182 @@ package sfo.it.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
-import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
-import sfo.it.harness.Appliance;
+import sfo.it.cluster.Cluster;
+import sfo.it.cluster.ClusterPool;
+import sfo.it.cluster.ClusterSpec;
+import sfo.it.cluster.EmbeddedCluster;
+import sfo.it.cluster.Need;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Operator;
+import sfo.it.cluster.Wait;
 import sfo.it.harness.CrashRound;
-import sfo.it.harness.Pair;
-import sfo.it.harness.Pairs;
-import sfo.it.harness.Reply;
 import sfo.it.harness.Tree;
 import sfo.testing.LongTest;
 
 /**
- * An agent is killed, or its appliance loses its power, at a point of a failover and once more as it recovers, at a point of
- * the undo by the one that gives, and by the one that receives, and once more as either recovers: each time the next agent
- * ends what was begun, done or undone. {@link CrashRound} says which. The group has a lease, and something of every kind.
+ * Agents crash at the points of a {@link CrashRound}. Each time, the next agent completes the operation or rolls it back.
+ * The group has a lease, and a resource of every kind.
  */
 @Tag("I1")
 @Tag("I2")
 @Tag("I3")
 @Tag("I4")
+@LongTest
 @Timeout(1800)
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class CrashIT {
-
-    private Pairs pairs;
-
-    @BeforeAll
-    void in(@TempDir Path folder) {
-        pairs = new Pairs(() -> {
-            Pair pair = Pair.off(folder.resolve("pair-" + System.nanoTime()));
-            pair.serve("--lease", "4");
-            pair.a.must("target", "create", Pair.GROUP, "disk", "--volume", "tank", "--size", "16M");
-            pair.a.must("auto", "create", Pair.GROUP, "monthly", "--scrub", "--volume", "tank", "--at", "@monthly");
-            // else the rounds would lack its step
-            pair.until(
-                    "b knows what travels", () -> pair.steps(pair.b).toString().contains("services.auto"));
-            return pair;
-        });
-    }
-
-    @AfterAll
-    void end() {
-        pairs.close();
-    }
+    /** Concurrent rounds share the test instance, so they cannot use the fields of a Scenario. */
+    @AutoClose
+    private final ClusterPool pool =
+            new ClusterPool(ClusterSpec.needing(Need.SIMULATED_HOSTS).group("--lease 5"));
 
     @TestFactory
-    Stream<DynamicTest> oneSampledRoundIsDoneOrUndone() {
-        return rounds(1);
-    }
-
-    @TestFactory
-    @LongTest
     @Execution(ExecutionMode.CONCURRENT)
     Stream<DynamicTest> killedAnywhereItIsDoneOrUndone() {
-        return rounds(2);
+        List<JsonNode> plan = new ArrayList<>();
+        pool.run(cluster -> plan.addAll(addResources(cluster)));
+        return CrashRound.tests(
+                plan,
+                3,
+                round -> pool.run(cluster -> {
+                    addResources(cluster);
+                    new Run(cluster.embedded(), cluster.node("a"), cluster.node("b"), round).play();
+                }));
     }
 
-    private Stream<DynamicTest> rounds(int sample) {
-        List<JsonNode> steps = new ArrayList<>();
-        pairs.play(pair -> steps.addAll(pair.steps(pair.b)));
-        return CrashRound.tests(steps, sample, round -> pairs.play(pair -> play(pair, round)));
-    }
-
-    private static void play(Pair pair, CrashRound round) {
-        pair.normal();
-        pair.b.kill();
-        pair.b.start("sfo.crash=" + round.failover());
-        // The lease of a expires if b takes long to start.
-        pair.until(
-                "b is back, and a answers",
-                () -> pair.isNormal() && pair.onTheWire().contains("a"));
-        pair.write("records", round + " before");
-        Tree mirrored = pair.tree(pair.b).withoutMirrorsNames();
-        pair.cutPower(pair.a);
-        Tree before = pair.tree(pair.b).withoutReplicasContent();
-
-        Reply reply = pair.b.sfo("failover", Pair.GROUP);
-        assertThat(reply.exit())
-                .as("the operator's client lost its agent: %s", reply)
-                .isEqualTo(6);
-        lost(pair, round, pair.b);
-        assertThat(pair.onTheWire()).isSubsetOf("b");
-        pair.b.start("sfo.crash=" + round.recovery());
-        if (round.recovery().isEmpty()) {
-            pair.until("the failover is over", () -> isOver(pair));
-            pair.b.kill();
-        } else {
-            pair.until("it died of that too", () -> !pair.b.runs());
-            lost(pair, round, pair.b);
+    /** Adds a target and an auto-service to a new cluster. Returns the failover plan. */
+    private static List<JsonNode> addResources(Cluster cluster) {
+        Operator standby = cluster.node("b").sfo;
+        Predicate<List<JsonNode>> complete = plan -> plan.toString().contains("services.auto");
+        if (!complete.test(standby.plan())) {
+            cluster.home().sfo.must("target create demo disk --volume tank --size 16M");
+            cluster.home().sfo.must("auto create demo monthly --scrub --volume tank --at @monthly");
         }
-        assertThat(pair.onTheWire()).isSubsetOf("b");
-        pair.b.start();
-        failedOver(pair, round, before);
-        pair.write("records", round + " on b");
+        return Wait.until("b knows all resources", standby::plan, complete);
+    }
 
-        pair.b.kill();
-        pair.b.start("sfo.crash=" + round.giver());
-        pair.a.start("sfo.crash=" + round.receiver());
-        pair.until("a has every write of b", pair::mayGoHome);
-        assertThat(pair.b.sfo("undo", Pair.GROUP).exit()).isEqualTo(6);
-        lost(pair, round, pair.b);
-        assertThat(pair.onTheWire()).isSubsetOf("b");
-        pair.b.start("sfo.crash=" + round.giverAgain());
-        pair.until(
-                "it died of that too, or a did, or the undo never began",
-                () -> !pair.b.runs() || !pair.a.runs() || pair.state(pair.b).equals("FAILED_OVER"));
-        if (pair.b.runs()) {
-            pair.b.kill();
-        } else {
-            lost(pair, round, pair.b);
+    private record Run(EmbeddedCluster cluster, Node a, Node b, CrashRound round) {
+        void play() {
+            cluster.expectRollbacks();
+            b.killAgent();
+            b.start("sfo.crash=" + round.failover());
+            cluster.awaitNormal();
+            awaitLease();
+            cluster.write(round + " on a");
+            Tree standingBy = cluster.tree(b).afterUndo();
+
+            a.cutPower();
+            Tree before = cluster.tree(b);
+            crashSurvivor();
+            finishFailover(before);
+            awaitLease();
+            cluster.assertServes(b, round + " on a");
+            cluster.write(round + " on b");
+
+            crashGiver();
+            crashReceiver();
+            Wait.until("one appliance serves", this::oneServes);
+            awaitLease();
+            cluster.assertServes(cluster.active().orElseThrow(), round + " on b");
+
+            cluster.restore();
+            cluster.assertServes(a, round + " on b");
+            standingBy.assertUnchangedIn(cluster.tree(b).afterUndo());
         }
-        assertThat(pair.onTheWire()).hasSizeLessThanOrEqualTo(1);
-        pair.b.start();
-        // b goes on; a is permitted, and dies in turn; b learns that it did not open, or that it did
-        pair.until(
-                "a died too, or the undo never began",
-                () -> !pair.a.runs() || pair.state(pair.b).equals("FAILED_OVER"));
-        if (pair.a.runs()) {
-            speaks(pair, pair.b);
-            pair.until("an undo may begin", pair::mayGoHome);
-            var unused = pair.b.typed("undo", Pair.GROUP);
-            pair.until("a died too", () -> !pair.a.runs());
-        }
-        lost(pair, round, pair.a);
-        assertThat(pair.onTheWire()).hasSizeLessThanOrEqualTo(1);
-        pair.a.start("sfo.crash=" + round.receiverAgain());
-        pair.until("it died of that too, or one of them serves", () -> !pair.a.runs() || oneServes(pair));
-        if (pair.a.runs()) {
-            pair.a.kill();
-        } else {
-            System.out.println("died twice: " + round.receiverAgain());
-            lost(pair, round, pair.a);
-        }
-        assertThat(pair.onTheWire()).hasSizeLessThanOrEqualTo(1);
-        pair.a.start();
-        pair.until("one of them serves", () -> oneServes(pair));
-        speaks(pair, pair.serves(pair.a) ? pair.a : pair.b);
-        assertThat(pair.read("records")).isEqualTo(round + " on b");
-        pair.normal();
-        assertThat(pair.read("records")).isEqualTo(round + " on b");
-        assertThat(mirrored.differences(pair.tree(pair.b).withoutMirrorsNames()))
-                .as("%s: b, before the failover and after the undo", round)
-                .isEmpty();
-    }
 
-    private static boolean oneServes(Pair pair) {
-        return pair.serves(pair.a) != pair.serves(pair.b);
-    }
-
-    /** It alone; after a while without its agent, its lease has to be confirmed again. */
-    private static void speaks(Pair pair, Appliance appliance) {
-        pair.until(appliance.name() + " speaks", () -> !pair.onTheWire().isEmpty());
-        assertThat(pair.onTheWire()).containsExactly(appliance.name());
-    }
-
-    /** Its agent has died; with it, if that is the round, all that an appliance without power forgets. */
-    private static void lost(Pair pair, CrashRound round, Appliance victim) {
-        assertThat(victim.awaitEnd()).as(victim.endOfLog()).isEqualTo(137);
-        if (round.what() == CrashRound.Loss.APPLIANCE) {
-            pair.cutPower(victim);
-        }
-    }
-
-    private static boolean isOver(Pair pair) {
-        return List.of("FAILED_OVER", "STANDING_BY").contains(pair.state(pair.b));
-    }
-
-    /**
-     * Done; or undone with b as before, and then a second failover is done; or lost when a client may have written already,
-     * and then b is the holder, and serves when it is told that a is off.
-     */
-    private static void failedOver(Pair pair, CrashRound round, Tree before) {
-        pair.until("the failover is over", () -> isOver(pair));
-        if (pair.holder(pair.b).equals("b")) {
-            if (!pair.serves(pair.b)) {
-                assertThat(round.what()).isEqualTo(CrashRound.Loss.APPLIANCE);
-                pair.b.must("resume", Pair.GROUP, "--reason", "a has no power");
+        private void crashSurvivor() {
+            b.sfo.expect(6, "failover demo");
+            cluster.awaitCrash(b, round.what());
+            assertThat(cluster.answering()).isSubsetOf(b);
+            b.start("sfo.crash=" + round.recovery());
+            if (round.recovery().isEmpty()) {
+                awaitEndOfFailover();
+                b.killAgent();
+            } else {
+                cluster.awaitCrash(b, round.what());
             }
-        } else {
-            Tree after = pair.tree(pair.b).withoutReplicasContent();
-            boolean booted = round.what() == CrashRound.Loss.APPLIANCE;
-            assertThat(
-                            booted
-                                    ? before.withoutWhatRuns().differences(after.withoutWhatRuns())
-                                    : before.differences(after))
-                    .as("%s: undone", round)
-                    .isEmpty();
-            assertThat(pair.onTheWire()).isEmpty();
-            pair.b.must("failover", Pair.GROUP);
+            assertThat(cluster.answering()).isSubsetOf(b);
+            b.start();
         }
-        speaks(pair, pair.b);
-        assertThat(pair.read("records")).isEqualTo(round + " before");
+
+        private void finishFailover(Tree before) {
+            boolean booted = round.what() == CrashRound.Loss.APPLIANCE;
+            awaitEndOfFailover();
+            if (!b.sfo.status().claimant().equals("b")) {
+                Tree after = cluster.tree(b);
+                (booted ? before.afterBoot() : before).assertRolledBackIn(booted ? after.afterBoot() : after);
+                assertThat(cluster.answering()).isEmpty();
+                b.sfo.must("failover demo");
+            } else if (!b.sfo.status().serves()) {
+                // A client may have written before the power cut, so b has kept the claim.
+                assertThat(booted).as("b has rebooted").isTrue();
+                b.sfo.must("resume demo --reason", "a has no power");
+            }
+        }
+
+        private void crashGiver() {
+            b.killAgent();
+            b.start("sfo.crash=" + round.giver());
+            a.start("sfo.crash=" + round.receiver());
+            cluster.prepareUndo();
+            b.sfo.expect(6, "undo demo");
+            cluster.awaitCrash(b, round.what());
+            assertThat(cluster.answering()).isSubsetOf(b);
+            crashDuringRecovery(b, round.giverAgain(), this::receiverCrashedOrNoUndoRuns);
+        }
+
+        private void crashReceiver() {
+            Wait.until("a has crashed, or the undo never began", this::receiverCrashedOrNoUndoRuns);
+            if (a.agentRuns()) {
+                awaitLease();
+                assertThat(cluster.answering()).containsExactly(b);
+                cluster.prepareUndo();
+                var unused = b.sfo.begin("undo demo");
+            }
+            cluster.awaitCrash(a, round.what());
+            assertThat(cluster.answering()).hasSizeLessThanOrEqualTo(1);
+            crashDuringRecovery(a, round.receiverAgain(), this::oneServes);
+        }
+
+        /** Kills the agent if it recovers without reaching the point. Then starts it normally. */
+        private void crashDuringRecovery(Node node, String point, Callable<Boolean> recovered) {
+            node.start("sfo.crash=" + point);
+            Wait.until(node + " has crashed again or recovered", () -> !node.agentRuns() || recovered.call());
+            if (node.agentRuns()) {
+                node.killAgent();
+            } else {
+                cluster.awaitCrash(node, round.what());
+            }
+            assertThat(cluster.answering()).hasSizeLessThanOrEqualTo(1);
+            node.start();
+        }
+
+        private void awaitEndOfFailover() {
+            b.sfo.await("the failover has ended", status -> status.state().matches("FAILED_OVER|STANDING_BY"));
+        }
+
+        /** The lease expires if an agent takes long to restart. */
+        private void awaitLease() {
+            Wait.until("an appliance answers", () -> !cluster.answering().isEmpty());
+        }
+
+        private boolean receiverCrashedOrNoUndoRuns() {
+            return !a.agentRuns() || b.sfo.status().state().equals("FAILED_OVER");
+        }
+
+        private boolean oneServes() {
+            return a.sfo.status().serves() != b.sfo.status().serves();
+        }
     }
 }

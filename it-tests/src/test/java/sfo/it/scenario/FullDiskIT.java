@@ -5,162 +5,100 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import sfo.it.harness.Pair;
-import sfo.it.harness.Reply;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import sfo.it.cluster.Scenario;
 import sfo.it.harness.Tree;
-import sfo.ops.api.Call;
-import sfo.ops.api.HostException;
-import sfo.ops.exec.Exec;
 import sfo.testing.LongTest;
 
-/** I2, I3 where the survivor's own disk, a small file system that only root can mount, takes nothing more. */
+/** The data directory of b is a small file system that accepts no more writes. */
 @Tag("I2")
 @Tag("I3")
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Timeout(240)
 @LongTest
-class FullDiskIT {
-    private static final int PIECE = 64 << 10;
-
-    private Pair pair;
-    private Path disk;
-    private Path filling;
-
-    @BeforeAll
-    void twoThatServe(@TempDir Path folder) throws Exception {
-        pair = Pair.off(folder);
-        disk = Files.createDirectories(pair.b.data());
-        filling = disk.resolve("filling");
-        assumeTrue(
-                did("mount", "-t", "tmpfs", "-o", "size=24m,nr_inodes=400", "tmpfs", disk.toString()),
-                "skipped: mounting a small file system needs root (CAP_SYS_ADMIN)");
-        pair.a.start();
-        pair.b.start();
-        pair.createGroup();
-    }
-
+@Execution(ExecutionMode.CONCURRENT)
+class FullDiskIT extends Scenario {
     @BeforeEach
-    void allIsWell() {
-        pair.normal();
-        pair.until("there is a reserve", () -> Files.exists(disk.resolve("reserve")));
+    void serveFromASmallDisk() throws IOException {
+        create(simulatedHosts());
+        assumeTrue(
+                b.succeeds("mount -t tmpfs -o size=24m,nr_inodes=400 tmpfs " + Files.createDirectories(b.data())),
+                "mounting a file system needs root");
+        cluster.closeAtEnd(() -> b.sh("umount --lazy " + b.data()));
+        cluster.serve();
+        embedded().write("acknowledged");
     }
 
-    @AfterEach
-    void makeRoom() throws IOException {
-        if (Files.exists(filling)) {
-            try (Stream<Path> files = Files.list(filling)) {
-                for (Path file : files.toList()) {
-                    Files.delete(file);
-                }
-            }
-            Files.delete(filling);
-        }
-    }
-
-    @AfterAll
-    void end() throws Exception {
-        pair.close();
-        did("umount", disk.toString());
-    }
-
-    private static boolean did(String... words) throws HostException {
-        return new Exec()
-                .run(Call.within(java.time.Duration.ofSeconds(10)), words)
-                .ok();
+    private boolean hasReserve() {
+        return Files.exists(b.data().resolve("reserve"));
     }
 
     /** Writes files of this size until the disk is full. If the agent frees its reserve first, that space is left to it. */
-    private void fill(int bytes) throws IOException {
-        Files.createDirectories(filling);
+    private void fill(int bytes) {
+        until("the agent has a reserve", this::hasReserve);
         try {
-            for (int i = 0; i < 10_000 && Files.exists(disk.resolve("reserve")); i++) {
-                Files.write(filling.resolve(i + "-" + System.nanoTime()), new byte[bytes]);
+            for (int i = 0; i < 10_000 && hasReserve(); i++) {
+                Files.write(b.data().resolve("filler-" + i), new byte[bytes]);
             }
         } catch (IOException full) {
             assertThat(full).hasMessageContaining("No space left");
         }
     }
 
-    @Test
-    void whereNoByteIsFreeAFailoverIsRolledBackAllTheSame() throws IOException {
-        pair.write("records", "acknowledged");
-        fill(PIECE);
-        pair.until("the reserve is free", () -> !Files.exists(disk.resolve("reserve")));
-        fails("smb-server");
+    private void useAllSpace() {
+        fill(64 << 10);
+        until("the agent has freed its reserve", () -> !hasReserve());
+    }
 
-        makeRoom();
-        pair.b.must("failover", Pair.GROUP);
-        assertThat(pair.onTheWire()).containsExactly("b");
-        assertThat(pair.read("records")).isEqualTo("acknowledged");
+    private void assertFailoverRollsBack(String failingKind) {
+        a.cutPower();
+        Tree before = embedded().tree(b);
+        b.failStep(failingKind, "apply before fail");
+        b.sfo.expect(4, "failover demo");
+        before.assertRolledBackIn(embedded().tree(b));
+        assertThat(embedded().answering()).isEmpty();
+        assertThat(b.sfo.status().state()).isEqualTo("STANDING_BY");
     }
 
     @Test
-    void aHolderWithoutAFreeByteServesOnAndGivesTheGroupBack() throws IOException {
-        pair.failedOver();
-        pair.write("records", "acknowledged");
-        fill(PIECE);
-        pair.until("the reserve is free", () -> !Files.exists(disk.resolve("reserve")));
-        assertThat(pair.onTheWire()).containsExactly("b");
-        assertThat(pair.read("records")).isEqualTo("acknowledged");
+    void rollbackAndUndoWorkWithoutFreeSpace() {
+        useAllSpace();
+        assertFailoverRollsBack("smb-server");
+        b.sh("rm " + b.data() + "/filler-*");
+        b.sfo.must("failover demo");
+        embedded().assertServes(b, "acknowledged");
 
-        pair.b.must("undo", Pair.GROUP);
-        assertThat(pair.onTheWire()).containsExactly("a");
-        assertThat(pair.read("records")).isEqualTo("acknowledged");
-    }
-
-    private void fails(String kind) {
-        pair.cutPower(pair.a);
-        Tree before = pair.tree(pair.b).withoutReplicasContent();
-        pair.fault(pair.b, kind, "apply before fail");
-        Reply reply = pair.b.sfo("failover", Pair.GROUP);
-        assertThat(reply.exit()).as("%s", reply).isEqualTo(4);
-        assertThat(before.differences(pair.tree(pair.b).withoutReplicasContent()))
-                .isEmpty();
-        assertThat(pair.onTheWire()).isEmpty();
-        assertThat(pair.state(pair.b)).isEqualTo("STANDING_BY");
+        embedded().prepareUndo();
+        embedded().write("on b");
+        useAllSpace();
+        embedded().assertServes(b, "on b");
+        b.sfo.must("undo demo");
+        embedded().assertServes(a, "on b");
     }
 
     @Test
-    void whereNoFileCanBeMadeAnAgentStartsAndRollsBackAllTheSame() throws IOException {
-        pair.write("records", "acknowledged");
+    void agentRefusesAReadOnlyDiskButStartsAndRollsBackWithoutFreeInodes() {
+        b.killAgent();
+        Tree before = embedded().tree(b);
+        b.sh("mount -o remount,ro " + b.data());
+        b.start();
+        assertThat(b.local().exitCode()).isEqualTo(3);
+        assertThat(b.endOfLog())
+                .contains(
+                        "cannot write to " + b.data() + " (sfo.data)",
+                        "Read-only file system",
+                        "make the directory writable");
+        before.assertUnchangedIn(embedded().tree(b));
+        embedded().assertServes(a, "acknowledged");
+        b.sh("mount -o remount,rw " + b.data());
+        cluster.restore();
+
         fill(0);
-        pair.b.kill();
-        pair.b.start();
-        pair.until("b knows the group", () -> pair.state(pair.b).equals("STANDING_BY"));
-        fails("nfs-server");
-    }
-
-    @Test
-    void whereNothingCanBeWrittenAnAgentSaysSoAndTouchesNothing() throws Exception {
-        pair.write("records", "acknowledged");
-        pair.b.kill();
-        Tree before = pair.tree(pair.b);
-        assertThat(did("mount", "-o", "remount,ro", disk.toString())).isTrue();
-        try {
-            pair.b.start();
-            assertThat(pair.b.awaitEnd()).isEqualTo(3);
-            assertThat(pair.b.endOfLog())
-                    .contains(
-                            "cannot write to " + disk + " (sfo.data)",
-                            "Read-only file system",
-                            "make the directory writable");
-            assertThat(before.differences(pair.tree(pair.b))).isEmpty();
-            assertThat(pair.onTheWire()).isEqualTo(List.of("a"));
-            assertThat(pair.read("records")).isEqualTo("acknowledged");
-        } finally {
-            assertThat(did("mount", "-o", "remount,rw", disk.toString())).isTrue();
-        }
+        b.killAgent();
+        b.start();
+        b.sfo.awaitState("STANDING_BY");
+        assertFailoverRollsBack("nfs-server");
     }
 }

@@ -1,47 +1,29 @@
 package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static sfo.it.harness.Pair.GROUP;
 
-import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import sfo.it.harness.Pair;
+import sfo.it.cluster.Scenario;
 import sfo.testing.LongTest;
 
 /** Appliances that are named after their hosts, with upper-case letters and dots. */
-@Timeout(240)
 @LongTest
-class HostNamesIT {
-    private static final String HOME = "NAS01";
-    private static final String STANDBY = "nas2.example.com";
-
-    @TempDir
-    Path directory;
-
+class HostNamesIT extends Scenario {
     @Test
     void operatorFailsOverAndBackBetweenAppliancesWithHostNames() {
-        try (Pair pair = Pair.off(directory, HOME, STANDBY)) {
-            pair.serve();
-            assertThat(pair.onTheWire()).containsExactly(HOME);
-            pair.write("records", "before the failover");
+        serve(simulatedHosts().nodes("NAS01", "nas2.example.com"));
+        assertThat(embedded().answering()).containsExactly(a);
+        embedded().write("before the failover");
 
-            pair.cutPower(pair.a);
-            pair.b.must("failover", GROUP, "--from", HOME);
-            assertThat(pair.holder(pair.b)).isEqualTo(STANDBY);
-            assertThat(pair.onTheWire()).containsExactly(STANDBY);
-            assertThat(pair.read("records")).isEqualTo("before the failover");
-            assertThat(pair.b.must("backup", "list", "--of", HOME).out()).contains(HOME);
-            pair.write("records", "after the failover");
+        embedded().failOver("--from", "NAS01");
+        assertThat(b.sfo.status().claimant()).isEqualTo("nas2.example.com");
+        embedded().assertServes(b, "before the failover");
+        assertThat(b.sfo.must("backup list --of NAS01").out()).contains("NAS01");
+        embedded().write("after the failover");
 
-            pair.a.start();
-            pair.until("the home is ready", pair::mayGoHome);
-            pair.b.must("undo", GROUP);
-            pair.until("the home serves again", pair::isNormal);
-            assertThat(pair.holder(pair.b)).isEqualTo(HOME);
-            assertThat(pair.onTheWire()).containsExactly(HOME);
-            assertThat(pair.read("records")).isEqualTo("after the failover");
-        }
+        cluster.failBack(b);
+        embedded().awaitNormal();
+        assertThat(b.sfo.status().claimant()).isEqualTo("NAS01");
+        embedded().assertServes(a, "after the failover");
     }
 }

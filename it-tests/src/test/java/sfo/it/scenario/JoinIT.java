@@ -1,103 +1,99 @@
 package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static sfo.it.harness.Pair.GROUP;
 
+import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Instant;
-import java.util.Set;
-import java.util.stream.Stream;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import sfo.it.harness.Appliance;
-import sfo.it.harness.FreshSite;
-import sfo.it.harness.Pair;
+import sfo.agent.cli.LocalCommands;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.Status;
 import sfo.it.harness.Reply;
+import sfo.ops.exec.Exec;
 import sfo.testing.LongTest;
 
 /** Three fresh appliances are set up with {@code sfo init} and {@code sfo join}. No file is edited or copied. */
 @LongTest
-@Timeout(600)
-class JoinIT {
-    @TempDir
-    Path directory;
-
+class JoinIT extends Scenario {
     @Test
-    void freshAppliancesJoinServeAndFailOver() throws Exception {
-        try (FreshSite site = new FreshSite(directory)) {
-            Pair pair = site.pair;
-            Appliance a = pair.a;
-            Appliance b = pair.b;
-            Appliance c = site.c;
-            String first = token(site.setUp(a, "init", "--ping-target=10.77.0.254", "--ping-target=10.78.0.254"));
-            String settingsOfA = Files.readString(site.settings(a));
-            a.start();
-            pair.until("a runs alone", () -> a.sfo("status").exit() == 0);
-            Reply brief = a.must("token", "create", "--valid", "1s");
-            String second = token(a.must("token", "create"));
-
-            assertRefused(
-                    site.setUp(b, "join", first.replaceFirst("-[0-9a-f]{64}@", "-" + "0".repeat(64) + "@")), "pins");
-            assertDone(site.setUp(b, "join", first));
-            assertRefused(site.setUp(c, "join", first), "already used");
-            Instant expiry =
-                    Instant.parse(brief.json().path("body").path("expires").asText());
-            pair.until("the token has expired", () -> Instant.now().isAfter(expiry));
-            assertRefused(site.setUp(c, "join", token(brief)), "expired");
-            assertThat(site.settings(c)).doesNotExist();
-
-            b.start();
-            pair.createGroup();
-            pair.until("a serves and b is ready", pair::isNormal);
-            pair.write("records", "before the failover");
-            assertThat(b.sfo("token", "create").text()).contains("does not issue join tokens");
-
-            // b misses the join, and learns of c afterwards.
-            b.terminate();
-            assertDone(site.setUp(c, "join", second, "--witness"));
-            c.start();
-            b.start();
-            pair.until(
-                    "all three know each other",
-                    () -> Stream.of(a, b, c)
-                            .allMatch(one -> Pair.allUp(one)
-                                    && Set.copyOf(one.sfo("members").json().findValuesAsText("appliance"))
-                                            .equals(Set.of("a", "b", "c"))));
-            pair.until(
-                    "c votes",
-                    () -> a.sfo("group", "set", GROUP, "--witness", "c", "-y").exit() == 0);
-            pair.until("b is ready again", pair::isNormal);
-            assertThat(site.settings(a)).hasContent(settingsOfA);
-            assertThat(a.said()).doesNotContain("restarting the actor system");
-
-            pair.cutPower(a);
-            b.must("failover", GROUP);
-            assertThat(pair.onTheWire()).containsExactly("b");
-            assertThat(pair.read("records")).isEqualTo("before the failover");
-            assertThat(b.sfo("switch", "group", "members").json().path("body").findValuesAsText("outcome"))
-                    .containsExactly("UNREACHABLE", "ANSWERED", "ANSWERED");
-
-            a.start();
-            pair.until("a is ready", pair::mayGoHome);
-            b.must("undo", GROUP);
-            assertThat(pair.onTheWire()).containsExactly("a");
-            assertThat(pair.read("records")).isEqualTo("before the failover");
+    void freshAppliancesJoinServeAndFailOver() throws IOException {
+        create(simulatedHosts().nodes("a", "b", "w"));
+        Node w = cluster.node("w");
+        embedded().removeRelays();
+        for (Node node : cluster.nodes()) {
+            Files.delete(node.settings());
         }
+
+        String first = token(setUp(a, 0, "init", "--ping-target=10.77.0.254", "--ping-target=10.78.0.254"));
+        String settingsOfA = Files.readString(a.settings());
+        a.start();
+        a.sfo.await("the agent answers", Status::answers);
+        Reply brief = a.sfo.must("token create --valid 1s");
+        String second = token(a.sfo.must("token create"));
+
+        String wrongPin = first.replaceFirst("-[0-9a-f]{64}@", "-" + "0".repeat(64) + "@");
+        assertThat(setUp(b, 3, "join", wrongPin).text()).contains("pins");
+        setUp(b, 0, "join", first);
+        assertThat(setUp(w, 3, "join", first).text()).contains("already used");
+        Instant expiry = Instant.parse(brief.json().at("/body/expires").asText());
+        until("the token has expired", () -> Instant.now().isAfter(expiry));
+        assertThat(setUp(w, 3, "join", token(brief)).text()).contains("expired");
+        assertThat(w.settings()).doesNotExist();
+
+        b.start();
+        cluster.members().forEach(member -> member.sfo.await("both are up", status -> status.membersUp() == 2));
+        a.sfo.must("group create demo --home a --member a --nic a=eth0 --member b --nic b=eth0"
+                + " --address 10.77.0.100/24 --gateway 10.77.0.254 -y");
+        cluster.createVolumeAndShares("--size 64M");
+        cluster.awaitMirrors(a, b);
+        b.sfo.awaitCheck();
+        embedded().write("acknowledged");
+        assertThat(b.sfo.run("token create").text()).contains("does not issue join tokens");
+
+        // b misses the join, and learns of w afterwards.
+        b.stopAgent();
+        setUp(w, 0, "join", second, "--witness");
+        cluster.start();
+        embedded().awaitNormal();
+        for (Node node : cluster.nodes()) {
+            assertThat(node.sfo.must("members").json().findValuesAsText("appliance"))
+                    .containsOnly("a", "b", "w");
+        }
+        a.sfo.must("group set demo --witness w -y");
+        embedded().awaitNormal();
+        assertThat(a.settings()).hasContent(settingsOfA);
+        assertThat(a.log()).doesNotContain("restarting the actor system");
+
+        embedded().failOver();
+        embedded().assertServes(b, "acknowledged");
+        assertThat(b.sfo.run("switch group members").json().path("body").findValuesAsText("outcome"))
+                .containsExactly("UNREACHABLE", "ANSWERED", "ANSWERED");
+        cluster.failBack(b);
+        embedded().assertServes(a, "acknowledged");
+    }
+
+    /** Runs a command that needs no agent, with the options that place the appliance in this cluster. */
+    private Reply setUp(Node node, int exit, String... command) {
+        List<String> argv =
+                new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java", "-XX:TieredStopAtLevel=1"));
+        argv.addAll(List.of("-cp", System.getProperty("java.class.path"), LocalCommands.class.getName()));
+        argv.addAll(List.of(command));
+        argv.addAll(List.of("--json", "--name", node.name(), "--address", node.address()));
+        argv.addAll(List.of(
+                "--mirror-address",
+                node.storageAddress(),
+                "--embedded=" + embedded().world.root()));
+        argv.addAll(List.of("--directory=" + node.home(), "--data=" + node.data(), "--run=" + node.home() + "/run"));
+        Exec.Output output = node.exec(argv.toArray(String[]::new));
+        assertThat(output.exit()).as("%s", output).isEqualTo(exit);
+        return new Reply(output.exit(), output.out(), output.err());
     }
 
     private static String token(Reply reply) {
-        assertDone(reply);
-        return reply.json().path("body").path("token").asText();
-    }
-
-    private static void assertDone(Reply reply) {
-        assertThat(reply.exit()).as("%s", reply).isZero();
-    }
-
-    private static void assertRefused(Reply reply, String why) {
-        assertThat(reply.exit()).as("%s", reply).isEqualTo(3);
-        assertThat(reply.text()).contains(why);
+        return reply.json().at("/body/token").asText();
     }
 }

@@ -2,80 +2,70 @@ package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import sfo.it.harness.Pair;
-import sfo.it.harness.Reply;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.Wait;
 import sfo.it.harness.WireWatch;
 import sfo.ops.embedded.World;
+import sfo.testing.LongTest;
 
-/** A holder that was not dead when it was failed over: it lets go as soon as it hears of it, and joins again by itself. */
+/** An active appliance that was failed over while alive releases the group when it learns of the new claim. */
 @Tag("I1")
 @Tag("I7")
-class LeftBehindIT extends PairStories {
-    @Test
-    void frozenThenFailedOverByOverrideThenThawed() throws Exception {
-        pair.write("records", "acknowledged");
-        long pid = pair.a.pid();
-        pair.a.freeze();
-        // the operator pulls a's cable; its agent's port still takes connections, which is a sign of life
-        pair.world.cutLink("a", World.SWITCH);
-        pair.until(
-                "b has lost its mirror",
-                () -> pair.b.sfo("failover", Pair.GROUP, "--dry-run").codes().contains("PEER-ALIVE"));
-        assertThat(pair.onTheWire()).isEmpty();
-        // a sign of life means that it may have gone on alone: that takes another word than the override
-        Reply behind = pair.b.sfo("failover", Pair.GROUP, "--override", "a hangs, its cable is pulled");
-        assertThat(behind.exit()).as("%s", behind).isEqualTo(3);
-        assertThat(behind.codes()).containsExactly("MIRROR-BEHIND");
-        Reply reply = pair.b.sfo("failover", Pair.GROUP, "--override", "a hangs, its cable is pulled", "--accept-loss");
-        assertThat(reply.exit()).as("%s", reply).isZero();
-        assertThat(pair.b.must("history", Pair.GROUP).out()).contains("a hangs, its cable is pulled");
-        pair.write("records", "written on b");
-
-        try (WireWatch watch = WireWatch.of(pair)) {
-            pair.a.thaw();
-            pair.until("a has let go, and stands by", () -> pair.state(pair.a).equals("STANDING_BY"));
-            Path host = pair.world.appliance("a").resolve("run/hosts").resolve(Pair.GROUP);
-            pair.until("nothing of it is left on a", () -> !Files.exists(host));
-            pair.world.mendLink("a", World.SWITCH);
-            pair.until("a is a member again", () -> Pair.allUp(pair.a) && Pair.allUp(pair.b));
-            assertThat(watch.everHeld()).containsExactly("b");
-            assertThat(watch.worst()).isEqualTo(1);
-            assertThat(watch.gaps()).isZero();
-        }
-        assertThat(pair.a.pid()).isEqualTo(pid);
-        assertThat(pair.a.runs()).isTrue();
-        // it had no mirror for a while and may have served: its operator gives up what it alone may have
-        assertThat(refusedUndo()).containsExactly("MIRROR-DIVERGED");
-        pair.b.must("undo", Pair.GROUP, "--accept-loss");
-        assertThat(pair.onTheWire()).containsExactly("a");
-        assertThat(pair.read("records")).isEqualTo("written on b");
-    }
-
-    private List<String> refusedUndo() {
-        Reply reply = pair.b.sfo("undo", Pair.GROUP);
-        assertThat(reply.exit()).as("%s", reply).isEqualTo(3);
-        return reply.codes();
+@LongTest
+class LeftBehindIT extends Scenario {
+    @BeforeEach
+    void serveGroup() {
+        reuse(simulatedHosts());
+        embedded().write("acknowledged");
     }
 
     @Test
-    void cutApartOnEveryChannelItServesOnUntilItHearsOfTheHigherClaim() {
-        pair.write("records", "acknowledged");
-        pair.cutLink();
-        pair.until(
-                "b sees nothing of a on any channel",
-                () -> pair.b.sfo("failover", Pair.GROUP, "--dry-run").exit() == 0);
-        pair.b.must("failover", Pair.GROUP, "--reason", "the room of a is on fire");
-        assertThat(pair.serves(pair.a)).isTrue();
+    void frozenApplianceStandsByWhenItThaws() throws IOException {
+        a.freeze();
+        // The operator pulls the cable. The agent's port still accepts connections, which counts as a response.
+        embedded().world.cutLink("a", World.SWITCH);
+        b.sfo.awaitSync("LOST");
+        b.sfo.awaitDryRun(reply -> reply.codes().contains("PEER-ALIVE"), "failover demo");
+        assertThat(embedded().answering()).isEmpty();
 
-        pair.mendLink();
-        pair.until("a lets go at once", () -> pair.onTheWire().equals(List.of("b")));
-        pair.until("a stands by", () -> pair.state(pair.a).equals("STANDING_BY"));
-        assertThat(pair.state(pair.b)).isEqualTo("FAILED_OVER");
-        assertThat(pair.read("records")).isEqualTo("acknowledged");
+        // An appliance that responds may have continued standalone, which an override alone does not accept.
+        String reason = "a hangs, its cable is pulled";
+        assertThat(b.sfo.expect(3, "failover demo --override", reason).codes()).containsExactly("MIRROR-BEHIND");
+        b.sfo.must("failover demo --accept-loss --override", reason);
+        assertThat(b.sfo.history().toString()).contains(reason);
+        embedded().write("on b");
+
+        WireWatch watch = embedded().watch();
+        a.thaw();
+        a.sfo.awaitState("STANDING_BY");
+        Path resources = embedded().world.run("a").resolve("hosts/demo");
+        until("a has released all resources", () -> !Files.exists(resources));
+        cluster.network().heal();
+        cluster.awaitAllUp();
+        watch.assertUninterrupted(b);
+
+        assertThat(b.sfo.expect(3, "undo demo").codes()).containsExactly("MIRROR-DIVERGED");
+        b.sfo.must("undo demo --accept-loss");
+        embedded().assertServes(a, "on b");
+    }
+
+    @Test
+    void partitionedApplianceServesUntilItLearnsOfTheHigherClaim() {
+        cluster.network().partition(a, b);
+        b.sfo.whenReady("failover demo --reason", "the room of a is on fire");
+        assertThat(a.sfo.status().serves()).isTrue();
+
+        cluster.network().heal();
+        Wait.until("only b answers", embedded()::answering, List.of(b)::equals);
+        a.sfo.awaitState("STANDING_BY");
+        assertThat(b.sfo.status().state()).isEqualTo("FAILED_OVER");
+        embedded().assertServes(b, "acknowledged");
     }
 }

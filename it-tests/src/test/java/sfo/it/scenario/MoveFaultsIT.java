@@ -3,13 +3,14 @@ package sfo.it.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import sfo.it.harness.Appliance;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Scenario;
 import sfo.it.harness.CrashRound;
-import sfo.it.harness.Pair;
 import sfo.it.harness.Reply;
 import sfo.it.harness.WireWatch;
 import sfo.testing.LongTest;
@@ -19,8 +20,12 @@ import sfo.testing.LongTest;
 @Tag("I2")
 @Tag("I4")
 @LongTest
-class MoveFaultsIT extends PairStories {
-    private static final String GROUP = Pair.GROUP;
+class MoveFaultsIT extends Scenario {
+    @BeforeEach
+    void serveGroup() {
+        reuse(simulatedHosts());
+        awaitMovable(a);
+    }
 
     /** The move starts at the home, or on a member that itself received the group in a move. */
     @ParameterizedTest(name = "from {0}: {1} loses its {2} at {3}")
@@ -32,81 +37,71 @@ class MoveFaultsIT extends PairStories {
         "a, b, APPLIANCE, after-act:open.fo0",
         "b, b, AGENT, undo-after-success:storage.primary.tank"
     })
-    void aCrashOfEitherSideLeavesOneApplianceServingEveryWrite(
+    void crashOfEitherSideLeavesOneApplianceServingEveryWrite(
             String from, String victimName, CrashRound.Loss loss, String point) {
-        Appliance source = pair.appliance(from);
-        Appliance destination = pair.other(source);
-        Appliance victim = pair.appliance(victimName);
-        if (source == pair.b) {
-            pair.a.must("move", GROUP);
+        Node source = cluster.node(from);
+        Node victim = cluster.node(victimName);
+        if (source.equals(b)) {
+            a.sfo.must("move demo");
         }
-        victim.kill();
+        victim.killAgent();
         victim.start("sfo.crash=" + point);
         awaitMovable(source);
-        pair.write("records", point);
-        try (WireWatch watch = WireWatch.of(pair)) {
-            CompletableFuture<Reply> move = destination.typed("move", GROUP);
-            assertThat(victim.awaitEnd()).as(victim.endOfLog()).isEqualTo(137);
-            if (loss == CrashRound.Loss.APPLIANCE) {
-                pair.cutPower(victim);
-            }
-            victim.start();
-            pair.until("the command has ended", move::isDone);
-            pair.until("one serves, the other stands by", pair::isSettled);
-            assertThat(pair.read("records")).isEqualTo(point);
-            Appliance active = pair.serves(pair.a) ? pair.a : pair.b;
-            awaitMovable(active);
-            active.must("move", GROUP);
-            assertThat(pair.onTheWire()).containsExactly(pair.other(active).name());
-            assertThat(watch.worst()).isEqualTo(1);
-        }
-        assertThat(pair.read("records")).isEqualTo(point);
+        String record = loss + " " + point;
+        embedded().write(record);
+
+        WireWatch watch = embedded().watch();
+        CompletableFuture<Reply> move = cluster.peerOf(source).sfo.begin("move demo");
+        embedded().awaitCrash(victim, loss);
+        victim.start();
+        until("the command has ended", move::isDone);
+        Node active = embedded().awaitSettled();
+        embedded().assertServes(active, record);
+
+        awaitMovable(active);
+        active.sfo.must("move demo");
+        embedded().assertServes(cluster.peerOf(active), record);
+        watch.assertOneAtATime(a, b);
     }
 
-    private void awaitMovable(Appliance active) {
-        pair.until(
-                "a move would start at once",
-                () -> pair.replicating(active, "PRIMARY")
-                        && pair.replicating(pair.other(active), "SECONDARY")
-                        && pair.allUp()
-                        && pair.other(active).sfo("move", GROUP, "--dry-run").exit() == 0);
+    private void awaitMovable(Node active) {
+        cluster.awaitAllUp();
+        cluster.awaitMirrors(active, cluster.peerOf(active));
+        cluster.peerOf(active).sfo.awaitDryRun("move demo");
     }
 
     @Test
-    void aReceivedGroupIsServedAgainIfItCannotMoveOn() {
-        pair.a.must("move", GROUP);
-        pair.fault(pair.b, "primary-volume", "revert fail\n".repeat(3));
-        rollsBackToB("failed to stop resources");
-        pair.fault(pair.a, "mounted-volume", "apply before fail");
-        rollsBackToB("the move failed");
-        awaitMovable(pair.b);
-        pair.b.must("undo", GROUP);
-        assertThat(pair.read("records")).isEqualTo("the move failed");
+    void receivedGroupIsServedAgainIfItCannotMoveOn() {
+        a.sfo.must("move demo");
+        b.failStep("primary-volume", "revert fail\n".repeat(3));
+        assertRollsBackToB("failed to stop resources");
+        a.failStep("mounted-volume", "apply before fail");
+        assertRollsBackToB("the move failed");
+        cluster.failBack(b);
+        embedded().assertServes(a, "the move failed");
     }
 
-    private void rollsBackToB(String text) {
-        awaitMovable(pair.b);
-        Reply reply = pair.a.sfo("move", GROUP);
-        assertThat(reply.exit()).as("%s", reply).isEqualTo(4);
-        assertThat(reply.text()).contains(text);
-        assertThat(pair.onTheWire()).containsExactly("b");
-        pair.write("records", text);
+    private void assertRollsBackToB(String text) {
+        awaitMovable(b);
+        assertThat(a.sfo.expect(4, "move demo").text()).contains(text);
+        embedded().write(text);
+        embedded().assertServes(b, text);
     }
 
     @Test
-    void anIncompleteMaintenanceIsRepeatedAndAFailoverOverridesIt() {
-        pair.fault(pair.b, "mounted-volume", "apply before fail");
-        Reply incomplete = pair.b.sfo("maintenance", "on", "a");
-        assertThat(incomplete.exit()).as("%s", incomplete).isEqualTo(5);
-        assertThat(incomplete.text()).contains("do not shut it down");
-        awaitMovable(pair.a);
-        pair.b.must("maintenance", "on", "a");
-        pair.write("records", "on b");
-        pair.until("a could take over", () -> pair.a.sfo("check", GROUP).exit() == 0);
+    void incompleteMaintenanceIsRepeatedAndAFailoverOverridesIt() {
+        cluster.expectRollbacks();
+        b.failStep("mounted-volume", "apply before fail");
+        assertThat(b.sfo.expect(5, "maintenance on a").text()).contains("do not shut it down");
+        awaitMovable(a);
+        b.sfo.must("maintenance on a");
+        embedded().write("on b");
 
-        pair.cutPower(pair.b);
-        assertThat(pair.a.must("failover", GROUP).codes()).contains("IN-MAINTENANCE");
-        assertThat(pair.read("records")).isEqualTo("on b");
-        pair.a.must("maintenance", "off", "a");
+        a.sfo.awaitCheck();
+        b.cutPower();
+        assertThat(a.sfo.must("failover demo").codes()).contains("IN-MAINTENANCE");
+        embedded().assertServes(a, "on b");
+        a.sfo.must("maintenance off a");
+        cluster.restore(); // The rollback on b belongs to this scenario.
     }
 }

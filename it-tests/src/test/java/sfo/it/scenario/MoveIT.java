@@ -2,69 +2,57 @@ package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import sfo.it.harness.Appliance;
-import sfo.it.harness.Pair;
-import sfo.it.harness.Reply;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Scenario;
 import sfo.it.harness.WireWatch;
+import sfo.testing.LongTest;
 
 /** Planned work on a pair: moves from either side, maintenance and a new home. */
 @Tag("I1")
 @Tag("I4")
-@Timeout(240)
-class MoveIT {
-    private static final String GROUP = Pair.GROUP;
-
+@LongTest
+class MoveIT extends Scenario {
     @Test
-    void anAdministratorUpdatesBothAppliancesInTurn(@TempDir Path folder) {
-        try (Pair pair = Pair.serving(folder);
-                WireWatch watch = WireWatch.of(pair)) {
-            Reply rehearsed = pair.b.must("move", GROUP, "--to", "b", "--dry-run");
-            assertThat(rehearsed.json().at("/body/plan/steps")).isNotEmpty();
-            assertThat(pair.onTheWire()).containsExactly("a");
+    void administratorUpdatesBothAppliancesInTurn() {
+        serve(simulatedHosts());
+        embedded().awaitNormal();
+        WireWatch watch = embedded().watch();
+        assertThat(b.sfo.must("move demo --to b --dry-run").json().at("/body/plan/steps"))
+                .isNotEmpty();
+        assertThat(embedded().answering()).containsExactly(a);
 
-            arrives(pair, pair.b, pair.b, "move", GROUP, "--to", "b", "--reason", "first move");
-            assertThat(pair.a.must("history", GROUP).out()).contains("start, move", "first move");
-            assertThat(pair.b.must("history", GROUP).out()).contains("move from a: first move");
-            arrives(pair, pair.b, pair.a, "switchover", GROUP);
+        assertMovesTo(b, () -> b.sfo.must("move demo --to b --reason", "first move"));
+        assertThat(a.sfo.history().toString()).contains("start, move", "first move");
+        assertThat(b.sfo.history().toString()).contains("move from a: first move");
+        assertMovesTo(a, () -> b.sfo.must("switchover demo"));
 
-            arrives(pair, pair.a, pair.b, "maintenance", "on", "a");
-            pair.cutPower(pair.a);
-            pair.write("records", "while a is down");
-            pair.a.start();
-            pair.until(
-                    "a is a standby again",
-                    () -> pair.replicating(pair.a, "SECONDARY") && pair.replicating(pair.b, "PRIMARY") && pair.allUp());
-            assertThat(pair.group(pair.a).path("reasons").findValuesAsText("code"))
-                    .contains("IN-MAINTENANCE");
-            assertThat(pair.b.sfo("check", GROUP).codes()).contains("IN-MAINTENANCE");
-            for (Reply refused : List.of(
-                    pair.b.sfo("undo", GROUP), pair.a.sfo("move", GROUP), pair.b.sfo("maintenance", "on", "b"))) {
-                assertThat(refused.exit()).as("%s", refused).isEqualTo(3);
-                assertThat(refused.codes()).containsExactly("IN-MAINTENANCE");
-            }
-            pair.a.must("maintenance", "off", "a");
-            assertThat(pair.read("records")).isEqualTo("while a is down");
-            arrives(pair, pair.b, pair.a, "undo", GROUP);
+        assertMovesTo(b, () -> a.sfo.must("maintenance on a"));
+        a.cutPower();
+        embedded().write("while a is down");
+        cluster.start();
+        cluster.awaitMirrors(b, a);
+        assertThat(a.sfo.status().codes()).contains("IN-MAINTENANCE");
+        assertThat(b.sfo.check().codes()).contains("IN-MAINTENANCE");
+        assertThat(b.sfo.expect(3, "undo demo").codes()).containsExactly("IN-MAINTENANCE");
+        assertThat(a.sfo.expect(3, "move demo").codes()).containsExactly("IN-MAINTENANCE");
+        assertThat(b.sfo.expect(3, "maintenance on b").codes()).containsExactly("IN-MAINTENANCE");
+        a.sfo.must("maintenance off a");
+        embedded().assertServes(b, "while a is down");
+        assertMovesTo(a, () -> b.sfo.must("undo demo"));
 
-            arrives(pair, pair.a, pair.b, "move", GROUP);
-            pair.a.must("adopt", GROUP);
-            assertThat(pair.group(pair.a).at("/definition/home").asText()).isEqualTo("b");
-            pair.until("b is the home", () -> pair.state(pair.b).equals("NORMAL"));
-            assertThat(watch.worst()).isEqualTo(1);
-        }
+        assertMovesTo(b, () -> a.sfo.must("move demo"));
+        a.sfo.must("adopt demo");
+        assertThat(a.sfo.status().group().at("/definition/home").asText()).isEqualTo("b");
+        b.sfo.awaitState("NORMAL");
+        watch.assertOneAtATime(a, b);
     }
 
-    private static void arrives(Pair pair, Appliance typedOn, Appliance destination, String... command) {
-        String record = "before " + command[0] + " to " + destination.name();
-        pair.write("records", record);
-        typedOn.must(command);
-        assertThat(pair.onTheWire()).containsExactly(destination.name());
-        assertThat(pair.read("records")).isEqualTo(record);
+    private void assertMovesTo(Node destination, Runnable command) {
+        String record = "before the move to " + destination;
+        embedded().write(record);
+        command.run();
+        embedded().assertServes(destination, record);
     }
 }

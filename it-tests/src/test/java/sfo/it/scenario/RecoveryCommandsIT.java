@@ -1,7 +1,6 @@
 package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static sfo.it.harness.Pair.GROUP;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -9,73 +8,57 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import sfo.it.harness.Pair;
+import sfo.it.cluster.RunningClient;
+import sfo.it.cluster.Scenario;
+import sfo.testing.LongTest;
 
 /** {@code --skip}, changes while nothing is served, and the restoration of a config backup. */
-@Timeout(240)
-class RecoveryCommandsIT {
-    @TempDir
-    Path folder;
-
+@LongTest
+class RecoveryCommandsIT extends Scenario {
     @Test
     void operatorGetsPastAServerThatCannotStartAndRestoresTheConfiguration() throws IOException {
-        try (Pair pair = Pair.serving(folder)) {
-            pair.normal();
-            assertThat(pair.a.must("share", "create", GROUP, "private", "--smb").codes())
-                    .contains("SHARE-EXPOSED");
-            assertThat(pair.a.sfo("check", GROUP).codes()).contains("SHARE-EXPOSED");
-            String number =
-                    pair.a.must("backup", "now").json().findValue("sequence").asText();
-            pair.write("records", "kept");
+        serve(anyCluster().stepFaults());
+        assertThat(a.sfo.must("share create demo private --smb").codes()).contains("SHARE-EXPOSED");
+        assertThat(a.sfo.check().codes()).contains("SHARE-EXPOSED");
+        String backup = a.sfo.must("backup now").json().findValue("sequence").asText();
+        RunningClient writer = cluster.startWriter("records");
+        writer.awaitWrite();
 
-            pair.breakDown(pair.b, "smb-server");
-            pair.cutPower(pair.a);
-            pair.until(
-                    "the standby accepts a change",
-                    () -> pair.b.sfo("share", "destroy", GROUP, "private", "-y").exit() == 0);
-            assertThat(pair.b.sfo("failover", GROUP, "--skip", "tank").exit()).isEqualTo(2);
-            assertThat(pair.b
-                            .must("failover", GROUP, "--skip", "s", "--accept-loss")
-                            .codes())
-                    .containsExactly("RESOURCE-OFFLINE");
-            assertThat(pair.read("records")).isEqualTo("kept");
+        b.failEveryStep("smb-server");
+        a.cutPower();
+        b.sfo.awaitDryRun("failover demo --accept-loss"); // A standby accepts changes once a is proved down.
+        b.sfo.must("share destroy demo private -y");
+        b.sfo.expect(2, "failover demo --skip tank");
+        assertThat(b.sfo.must("failover demo --skip s --accept-loss").codes()).containsExactly("RESOURCE-OFFLINE");
+        writer.assertNothingLost();
 
-            pair.b.kill();
-            pair.b.start();
-            pair.until("the skip outlives the agent", () -> pair.state(pair.b).equals("DEGRADED"));
-            pair.b.must("share", "create", GROUP, "later", "--nfs");
-            pair.mend(pair.b);
-            assertThat(pair.b.must("resume", GROUP).codes()).isEmpty();
-            assertThat(pair.state(pair.b)).isEqualTo("FAILED_OVER");
+        b.killAgent();
+        b.start();
+        b.sfo.awaitState("DEGRADED");
+        b.sfo.must("share create demo later --nfs");
+        b.clearStepFaults();
+        assertThat(b.sfo.must("resume demo").codes()).isEmpty();
+        assertThat(b.sfo.status().state()).isEqualTo("FAILED_OVER");
 
-            assertThat(pair.b
-                            .must("backup", "restore", GROUP, "a", number, "--dry-run")
-                            .out())
-                    .contains("+ smb:private", "- nfs:later");
-            assertThat(shares(pair)).containsExactly("n", "s", "later");
-            restoreFromFile(pair);
-            assertThat(shares(pair)).containsExactly("n", "s", "private");
-        }
+        assertThat(b.sfo.must("backup restore demo a " + backup + " --dry-run").out())
+                .contains("+ smb:private", "- nfs:later");
+        assertThat(shares()).containsExactly("n", "s", "later");
+        restoreFromFile();
+        assertThat(shares()).containsExactly("n", "s", "private");
     }
 
-    private void restoreFromFile(Pair pair) throws IOException {
-        Path file = folder.resolve("a.backup");
-        String[] export = {"backup", "export", "a", "--output", file.toString()};
-        String[] restore = {"backup", "restore", GROUP, "--file", file.toString(), "-y"};
-        pair.b.must(export);
-        assertThat(pair.b.sfo(export).exit())
-                .as("an existing file is not replaced")
-                .isEqualTo(2);
+    private void restoreFromFile() throws IOException {
+        Path file = b.home().resolve("a.backup");
+        b.sfo.must("backup export a --output " + file);
+        b.sfo.expect(2, "backup export a --output " + file); // An existing file is not replaced.
         String text = Files.readString(file);
         Files.writeString(file, text.replace("private", "altered"));
-        assertThat(pair.b.sfo(restore).text()).contains("checksum");
+        assertThat(b.sfo.run("backup restore demo -y --file " + file).text()).contains("checksum");
         Files.writeString(file, text.replace("\n", "\r\n"), StandardCharsets.UTF_16);
-        pair.b.must(restore);
+        b.sfo.must("backup restore demo -y --file " + file);
     }
 
-    private static List<String> shares(Pair pair) {
-        return pair.group(pair.b).path("definition").path("shares").findValuesAsText("name");
+    private List<String> shares() {
+        return b.sfo.status().group().at("/definition/shares").findValuesAsText("name");
     }
 }

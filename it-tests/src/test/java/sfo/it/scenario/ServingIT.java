@@ -5,246 +5,212 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
-import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
-import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import sfo.it.bench.Usage;
-import sfo.it.harness.Pair;
+import sfo.it.cluster.Scenario;
 import sfo.it.harness.Reply;
 import sfo.it.harness.Tree;
 import sfo.it.harness.WireWatch;
 import sfo.ops.embedded.EmbeddedClient;
-import sfo.protocol.model.Share.Protocol;
+import sfo.protocol.model.Share;
 import sfo.testing.LongTest;
 
-/** What operators do from day to day, while clients are at work. */
-class ServingIT extends PairStories {
-    @Test
-    void whatWasWrittenOnBIsThereAfterTheUndo() {
-        pair.write("old", "from a");
-        pair.write("changed", "from a");
-        pair.cutPower(pair.a);
-        pair.b.must("failover", Pair.GROUP, "--reason", "a lost its power supply");
-        pair.write("changed", "from b");
-        pair.write("new", "from b");
-        pair.b.must("share", "create", Pair.GROUP, "added", "--nfs", "--volume", "tank");
-        pair.b.must("share", "set", Pair.GROUP, "s", "--read-only");
-        pair.b.must("group", "set", Pair.GROUP, "-m", "02:77:00:00:01:00", "-y");
-        JsonNode changed = pair.group(pair.b).path("definition");
-        assertThat(changed.path("shares")).hasSize(3);
-        pair.a.start();
-        pair.backHome();
-        for (String part : List.of("shares", "interfaces")) {
-            assertThat(pair.group(pair.a).path("definition").path(part)).isEqualTo(changed.path(part));
-        }
-        assertThat(pair.onTheWire()).containsExactly("a");
-        assertThat(pair.read("old")).isEqualTo("from a");
-        assertThat(pair.read("changed")).isEqualTo("from b");
-        assertThat(pair.read("new")).isEqualTo("from b");
-
-        JsonNode last = pair.b.must("history", Pair.GROUP).json().path(0);
-        assertThat(last.path("kind").asText()).isEqualTo("failover, undo");
-        assertThat(last.path("reason").asText()).isEqualTo("a lost its power supply");
-        assertThat(last.path("dossier").path("verdict").asText()).isEqualTo("DEAD");
-        assertThat(last.path("steps").findValuesAsText("state")).isNotEmpty().containsOnly("undone");
-        JsonNode checkpoint = pair.b.must("checkpoint", "show", Pair.GROUP).json();
-        assertThat(checkpoint.path("saga").asText()).isEqualTo(last.path("id").asText());
-        assertThat(checkpoint
-                        .path("facts")
-                        .path("storage.primary.tank")
-                        .path("role")
-                        .asText())
-                .isEqualTo("secondary");
+/** Everyday commands while clients are served. */
+@LongTest
+class ServingIT extends Scenario {
+    @BeforeEach
+    void serveGroup() {
+        reuse(simulatedHosts());
+        embedded().awaitNormal();
     }
 
     @Test
-    void sharesComeChangeAndGoWhileOthersAreServed() throws IOException {
-        pair.write("records", "acknowledged");
-        EmbeddedClient.Handle docs = new EmbeddedClient(pair.world).open(Pair.ADDRESS, Protocol.SMB, "docs", "letter");
-        byte[] letter = "dear all".getBytes(StandardCharsets.UTF_8);
-        try (WireWatch watch = WireWatch.of(pair)) {
-            pair.a.must("share", "create", Pair.GROUP, "docs", "--smb", "--guest", "--volume", "tank");
-            docs.write(0, letter);
-            pair.a.must("share", "set", Pair.GROUP, "docs", "--read-only");
-            assertThatThrownBy(() -> docs.write(0, letter)).hasMessageContaining("read-only");
-            assertThat(docs.readAll()).isEqualTo(letter);
-            assertThat(pair.b
-                            .sfo("share", "set", Pair.GROUP, "none", "--read-write")
-                            .codes())
-                    .containsExactly("NOT-FOUND");
-            pair.until(
-                    "b knows it",
-                    () -> pair.b.must("share", "list", Pair.GROUP).out().contains("docs"));
-            pair.until(
-                    "b could fail over", () -> pair.b.sfo("check", Pair.GROUP).exit() == 0);
+    void undoKeepsTheWritesAndChangesOfTheSurvivor() {
+        embedded().write("old", "from a");
+        embedded().write("from a");
+        embedded().failOver("--reason", "a lost its power supply");
+        embedded().write("from b");
+        embedded().write("new", "from b");
+        b.sfo.must("share create demo added --nfs --volume tank");
+        b.sfo.must("share set demo s --read-only");
+        b.sfo.must("group set demo -m 02:77:00:00:01:00 -y");
+        JsonNode changed = b.sfo.status().group().path("definition");
+        assertThat(changed.path("shares")).hasSize(3);
 
-            assertThat(watch.gaps()).isZero();
+        cluster.failBack(b);
+        for (String part : List.of("shares", "interfaces")) {
+            assertThat(a.sfo.status().group().at("/definition/" + part)).isEqualTo(changed.path(part));
         }
-        pair.cutPower(pair.a);
-        pair.b.must("failover", Pair.GROUP);
+        embedded().assertServes(a, "from b");
+        assertThat(embedded().read("old")).isEqualTo("from a");
+        assertThat(embedded().read("new")).isEqualTo("from b");
+
+        JsonNode saga = b.sfo.history().path(0);
+        assertThat(saga.path("kind").asText()).isEqualTo("failover, undo");
+        assertThat(saga.path("reason").asText()).isEqualTo("a lost its power supply");
+        assertThat(saga.at("/dossier/verdict").asText()).isEqualTo("DEAD");
+        assertThat(saga.path("steps").findValuesAsText("state")).containsOnly("undone");
+        JsonNode checkpoint = b.sfo.must("checkpoint show demo").json();
+        assertThat(checkpoint.path("saga").asText()).isEqualTo(saga.path("id").asText());
+        assertThat(checkpoint.at("/facts/storage.primary.tank/role").asText()).isEqualTo("secondary");
+    }
+
+    @Test
+    void sharesChangeWhileOthersAreServed() throws IOException {
+        embedded().write("acknowledged");
+        EmbeddedClient.Handle docs =
+                new EmbeddedClient(embedded().world).open(ADDRESS, Share.Protocol.SMB, "docs", "letter");
+        byte[] letter = "dear all".getBytes(StandardCharsets.UTF_8);
+        WireWatch watch = embedded().watch();
+        a.sfo.must("share create demo docs --smb --guest --volume tank");
+        docs.write(0, letter);
+        a.sfo.must("share set demo docs --read-only");
+        assertThatThrownBy(() -> docs.write(0, letter)).hasMessageContaining("read-only");
+        assertThat(docs.readAll()).isEqualTo(letter);
+        assertThat(b.sfo.run("share set demo none --read-write").codes()).containsExactly("NOT-FOUND");
+        until("b knows the share", () -> b.sfo.must("share list demo").out().contains("docs"));
+        b.sfo.awaitCheck();
+        watch.assertUninterrupted(a);
+
+        embedded().failOver();
         assertThat(docs.readAll()).isEqualTo(letter);
         assertThatThrownBy(() -> docs.write(0, letter)).hasMessageContaining("read-only");
-        pair.b.must("share", "destroy", Pair.GROUP, "docs", "-y");
+        b.sfo.must("share destroy demo docs -y");
         assertThatThrownBy(docs::readAll).hasMessageContaining("not served");
-        pair.a.start();
-        pair.backHome();
+
+        cluster.failBack(b);
         assertThatThrownBy(docs::readAll).hasMessageContaining("not served");
-        assertThat(pair.read("records")).isEqualTo("acknowledged");
+        embedded().assertServes(a, "acknowledged");
     }
 
     @Test
-    void wordsThatMakeNoSense() {
-        Tree before = pair.tree(pair.b);
-        for (List<String> words : List.of(
-                List.of("failover", "nowhere"),
-                List.of("failover", Pair.GROUP, "--from", "b"),
-                List.of("failover", Pair.GROUP, "--from", "c"),
-                List.of("failover", Pair.GROUP, "--plan", "short"),
-                List.of("failover", Pair.GROUP, "--override", ""),
-                List.of("failover", Pair.GROUP, "--all"),
-                List.of("failover", Pair.GROUP, "--mac", "01:00:5e:00:00:01"),
-                List.of("fail-over", Pair.GROUP),
-                List.of("undo", Pair.GROUP, "--quickly"),
-                List.of("share", "create", Pair.GROUP, "x", "--nfs", "--volume", "nowhere"),
-                List.of("backup", "show", "a", "first"))) {
-            Reply reply = pair.b.sfo(words.toArray(String[]::new));
-            assertThat(reply.exit()).as("%s: %s", words, reply).isEqualTo(2);
-            assertThat(reply.out() + reply.err()).as("%s", words).isNotBlank();
-        }
-        assertThat(before.differences(pair.tree(pair.b))).isEmpty();
+    void invalidArgumentsChangeNothing() {
+        Tree before = embedded().tree(b);
+        List<Reply> replies = List.of(
+                b.sfo.expect(2, "failover nowhere"),
+                b.sfo.expect(2, "failover demo --from b"),
+                b.sfo.expect(2, "failover demo --from c"),
+                b.sfo.expect(2, "failover demo --plan short"),
+                b.sfo.expect(2, "failover demo --override", ""),
+                b.sfo.expect(2, "failover demo --all"),
+                b.sfo.expect(2, "failover demo --mac 01:00:5e:00:00:01"),
+                b.sfo.expect(2, "fail-over demo"),
+                b.sfo.expect(2, "undo demo --quickly"),
+                b.sfo.expect(2, "share create demo x --nfs --volume nowhere"),
+                b.sfo.expect(2, "backup show a first"));
+        assertThat(replies).noneMatch(reply -> (reply.out() + reply.err()).isBlank());
+        before.assertUnchangedIn(embedded().tree(b));
     }
 
     @Test
-    void aShareThatCanNotBeServedChangesNothing() {
-        pair.fault(pair.a, "nfs-server", "apply before fail");
-        Reply reply = pair.a.sfo("share", "create", Pair.GROUP, "broken", "--nfs", "--volume", "tank");
-        assertThat(reply.exit()).as("%s", reply).isEqualTo(4);
-        assertThat(pair.a.must("share", "list", Pair.GROUP).out()).doesNotContain("broken");
-        pair.write("records", "still served");
-        assertThat(pair.read("records")).isEqualTo("still served");
+    void shareThatCannotBeServedChangesNothing() {
+        a.failStep("nfs-server", "apply before fail");
+        a.sfo.expect(4, "share create demo broken --nfs --volume tank");
+        assertThat(a.sfo.must("share list demo").out()).doesNotContain("broken");
+        embedded().write("still served");
+        embedded().assertServes(a, "still served");
     }
 
     @Test
-    @LongTest
-    void aMirrorThatWasEndedStaysEndedWhenTheAgentIsRestarted() {
-        pair.a.must("cdp", "disable", Pair.GROUP + "/tank", "-y");
-        pair.until("a goes on alone", () -> mirror().path("sync").asText().equals("SOLO"));
-        pair.a.kill();
-        pair.a.start();
-        pair.until("a says why", () -> mirror().path("detail").asText().contains("sfo cdp enable web/tank"));
-        assertThat(mirror().path("sync").asText()).isEqualTo("SOLO");
-        pair.a.must("cdp", "enable", Pair.GROUP + "/tank");
-        pair.until("b has everything again", pair::isNormal);
-    }
-
-    private JsonNode mirror() {
-        return pair.group(pair.a).path("mirrors").path(0);
+    void disabledMirrorStaysDisabledAfterAnAgentRestart() {
+        a.sfo.must("cdp disable demo/tank -y");
+        a.sfo.awaitSync("SOLO");
+        a.killAgent();
+        a.start();
+        a.sfo.await(
+                "the remedy is shown",
+                status -> status.mirror().path("detail").asText().contains("sfo cdp enable demo/tank"));
+        assertThat(a.sfo.status().mirror().path("sync").asText()).isEqualTo("SOLO");
+        a.sfo.must("cdp enable demo/tank");
+        embedded().awaitNormal();
     }
 
     @Test
-    @LongTest
-    void aChangeReachesThePeersBackup() throws IOException {
-        long before = newest();
-        Path old = Files.writeString(folder.resolve("exports"), "/srv/backed *(rw)\n/srv/too *(ro)\n");
-        pair.a.must("share", "import", Pair.GROUP, old.toString(), "--root", "/srv=tank", "-y");
-        pair.until(
-                "b keeps a backup of it",
-                () -> newest() > before
-                        && pair.b
-                                .must("backup", "show", "a", String.valueOf(newest()))
-                                .out()
-                                .contains("backed"));
-        assertThat(pair.b
-                        .must("backup", "diff", "a", String.valueOf(before), String.valueOf(newest()))
+    void changeReachesThePeersBackup() throws IOException {
+        long before = newestBackupOnB();
+        Path exports = Files.writeString(a.home().resolve("exports"), "/srv/backed *(rw)\n/srv/too *(ro)\n");
+        a.sfo.must("share import demo --root /srv=tank -y", exports.toString());
+        until(
+                "b has a backup of the change",
+                () -> b.sfo.must("backup show a " + newestBackupOnB()).out().contains("backed"));
+        assertThat(newestBackupOnB()).isGreaterThan(before);
+        assertThat(b.sfo.must("backup diff a " + before + " " + newestBackupOnB())
                         .out())
                 .contains("backed");
-        Reply verified = pair.b.must("backup", "verify");
-        assertThat(verified.json().path("body").path("checked").asInt()).isPositive();
-        assertThat(verified.json().path("body").path("bad")).isEmpty();
-        assertThat(pair.a.must("backup", "now").text()).contains("b STORED");
-        pair.a.must("share", "destroy", Pair.GROUP, "backed", "-y");
-        pair.a.must("share", "destroy", Pair.GROUP, "too", "-y");
+        JsonNode verified = b.sfo.must("backup verify").json();
+        assertThat(verified.at("/body/checked").asInt()).isPositive();
+        assertThat(verified.at("/body/bad")).isEmpty();
+        assertThat(a.sfo.must("backup now").text()).contains("b STORED");
+        a.sfo.must("share destroy demo backed -y");
+        a.sfo.must("share destroy demo too -y");
     }
 
-    /** The number of the newest backup of a that b keeps. */
-    private long newest() {
-        long newest = 0;
-        for (JsonNode backup : pair.b.must("backup", "list", "--of", "a").json()) {
-            if (backup.path("keptBy").asText().equals("b")
-                    && backup.path("good").asBoolean()) {
-                newest = Math.max(newest, backup.path("sequence").asLong());
-            }
-        }
-        return newest;
+    private long newestBackupOnB() {
+        JsonNode backups = b.sfo.must("backup list --of a").json();
+        return backups.valueStream()
+                .filter(backup -> backup.path("keptBy").asText().equals("b")
+                        && backup.path("good").asBoolean())
+                .mapToLong(backup -> backup.path("sequence").asLong())
+                .max()
+                .orElseThrow();
     }
 
     @Test
     @Tag("I5")
-    void garbageOnTheControlSocketDisturbsNobody() throws IOException {
+    void garbageOnTheControlSocketIsHarmless() {
         long seed = System.nanoTime() & 0xffff;
-        Random random = new Random(seed);
         byte[] noise = new byte[3000];
-        random.nextBytes(noise);
-        for (byte[] garbage : List.of(
-                noise,
-                "GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.UTF_8),
-                "{\"argv\":[\"failover\",\"web\"\n".getBytes(StandardCharsets.UTF_8),
-                "{\"argv\":42}\n{\"argv\":[[]]}\n".getBytes(StandardCharsets.UTF_8),
-                ("{\"argv\":[\"" + "x".repeat(200_000)).getBytes(StandardCharsets.UTF_8),
-                new byte[0])) {
+        new Random(seed).nextBytes(noise);
+        for (String garbage : List.of(
+                new String(noise, StandardCharsets.ISO_8859_1),
+                "GET / HTTP/1.1\r\n\r\n",
+                "{\"argv\":[\"failover\",\"demo\"\n",
+                "{\"argv\":42}\n{\"argv\":[[]]}\n",
+                "{\"argv\":[\"" + "x".repeat(200_000),
+                "")) {
             for (int i = 0; i < 5; i++) {
-                try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
-                    channel.connect(UnixDomainSocketAddress.of(pair.a.socket()));
-                    channel.write(ByteBuffer.wrap(garbage));
-                } catch (IOException refused) {
-                    assertThat(refused).as("seed %s", seed).hasMessageContaining("ipe");
+                try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(a.socket()))) {
+                    channel.write(StandardCharsets.ISO_8859_1.encode(garbage));
+                } catch (IOException brokenPipe) {
+                    assertThat(brokenPipe).as("seed %s", seed).hasMessageContaining("ipe");
                 }
             }
         }
-        assertThat(pair.state(pair.a)).as("seed %s", seed).isEqualTo("NORMAL");
-        pair.write("records", "still served");
-        assertThat(pair.a.runs()).isTrue();
+        assertThat(a.sfo.status().state()).as("seed %s", seed).isEqualTo("NORMAL");
+        embedded().write("still served");
+        assertThat(a.agentRuns()).isTrue();
     }
 
     @Test
     @Tag("I5")
-    @LongTest
-    void tenThousandClientsAtOnceCostTheAgentNextToNothing() throws IOException {
-        Usage before = Usage.of(pair.a.pid());
-        List<SocketChannel> open = new ArrayList<>();
-        try {
-            for (int i = 0; i < 10_000; i++) {
-                SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(pair.a.socket()));
-                // some say half a line, or nothing; some never read what they asked for
-                String line = i % 30 == 0
-                        ? "{\"argv\":[\"history\",\"web\",\"--json\"]}\n"
-                        : i % 2 == 0 ? "{\"argv\":[\"status" : "";
-                channel.write(ByteBuffer.wrap(line.getBytes(StandardCharsets.UTF_8)));
-                open.add(channel);
-                if (i % 1000 == 999) {
-                    assertThat(pair.state(pair.a)).isEqualTo("NORMAL");
-                    pair.write("records", "still served " + i);
-                    Usage now = Usage.of(pair.a.pid());
-                    assertThat(now.descriptors()).isLessThan(before.descriptors() + 100);
-                    // one for each command that is under way, of which there are no more than places
-                    assertThat(now.threads()).isLessThan(before.threads() + 80);
-                    assertThat(now.residentMiB()).isLessThan(before.residentMiB() + 96);
-                }
-            }
-        } finally {
-            for (SocketChannel channel : open) {
-                channel.close();
+    void tenThousandControlConnectionsUseBoundedResources() throws IOException {
+        Usage before = Usage.of(a.local().pid());
+        for (int i = 0; i < 10_000; i++) {
+            SocketChannel channel = cluster.closeAtEnd(SocketChannel.open(UnixDomainSocketAddress.of(a.socket())));
+            // A client never reads its answer, sends half a line, or sends nothing.
+            String line = i % 30 == 0
+                    ? "{\"argv\":[\"history\",\"demo\",\"--json\"]}\n"
+                    : i % 2 == 0 ? "{\"argv\":[\"status" : "";
+            channel.write(StandardCharsets.UTF_8.encode(line));
+            if (i % 1000 == 999) {
+                assertThat(a.sfo.status().state()).isEqualTo("NORMAL");
+                embedded().write("still served " + i);
+                Usage now = Usage.of(a.local().pid());
+                assertThat(now.descriptors()).isLessThan(before.descriptors() + 100);
+                // Each running command has a thread, and their number is limited.
+                assertThat(now.threads()).isLessThan(before.threads() + 80);
+                assertThat(now.residentMiB()).isLessThan(before.residentMiB() + 96);
             }
         }
-        assertThat(pair.read("records")).isEqualTo("still served 9999");
+        embedded().assertServes(a, "still served 9999");
     }
 }

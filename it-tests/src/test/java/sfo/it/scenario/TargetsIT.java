@@ -3,69 +3,64 @@ package sfo.it.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
-import sfo.it.harness.Appliance;
-import sfo.it.harness.Pair;
-import sfo.it.harness.Reply;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Scenario;
 import sfo.ops.embedded.EmbeddedClient;
-import sfo.ops.embedded.World;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.IscsiTarget;
 import sfo.testing.LongTest;
 
-/** {@code sfo target} on agents: made, changed, taken over, given back, taken away; its disks stay what they are. */
+/** The {@code sfo target} commands around a failover and an undo. */
 @LongTest
-class TargetsIT extends PairStories {
+class TargetsIT extends Scenario {
+    private static final String CREATE = "target create demo vm --volume tank --size 16M";
+    private static final int OFFSET = 4096;
+
     @Test
-    void aTargetIsMadeTakenOverGivenBackAndTakenAwayAndItsDisksStayWhatTheyAre() throws Exception {
-        Reply made = pair.b.must("target", "create", Pair.GROUP, "vm", "--volume", "tank", "--size", "16M");
-        assertThat(made.text()).isEqualTo("target vm was created");
-        assertThat(pair.a
-                        .sfo("target", "create", Pair.GROUP, "vm", "--volume", "tank", "--size", "16M")
-                        .exit())
-                .isEqualTo(2);
-        IscsiTarget vm = target(pair.a);
-        EmbeddedClient client = new EmbeddedClient(World.at(folder.resolve("world")));
-        EmbeddedClient.Handle disk =
-                client.disk(Pair.ADDRESS, vm.iqn(), vm.luns().get(0));
-        disk.write(4096, "from a".getBytes(StandardCharsets.UTF_8));
-        pair.until("b knows it too", () -> !targets(pair.b).isEmpty() && pair.isNormal());
-        assertThat(target(pair.b)).isEqualTo(vm);
-        assertThat(pair.b.must("plan", Pair.GROUP).out()).contains("servers.iscsi", "verify.iscsi");
+    void lunsKeepTheirIdentityAndData() throws IOException {
+        byte[] fromA = "from a".getBytes(StandardCharsets.UTF_8);
+        byte[] fromB = "from b".getBytes(StandardCharsets.UTF_8);
+        serve(simulatedHosts());
+        assertThat(b.sfo.must(CREATE).text()).isEqualTo("target vm was created");
+        a.sfo.expect(2, CREATE);
+        IscsiTarget created = target(a);
+        EmbeddedClient client = new EmbeddedClient(embedded().world);
+        EmbeddedClient.Handle lun =
+                client.disk(ADDRESS, created.iqn(), created.luns().get(0));
+        lun.write(OFFSET, fromA);
+        until("b knows the target", () -> !targets(b).isEmpty());
+        embedded().awaitNormal();
+        assertThat(target(b)).isEqualTo(created);
+        assertThat(b.sfo.plan().toString()).contains("servers.iscsi", "verify.iscsi");
 
-        pair.cutPower(pair.a);
-        pair.b.must("failover", Pair.GROUP, "--reason", "a lost its power");
-        assertThat(new String(disk.read(4096, 6), StandardCharsets.UTF_8)).isEqualTo("from a");
-        assertThat(target(pair.b)).isEqualTo(vm);
-        pair.b.must("target", "set", Pair.GROUP, "vm", "--add", "16M", "--volume", "tank");
-        IscsiTarget two = target(pair.b);
-        assertThat(two.luns()).hasSize(2).startsWith(vm.luns().get(0));
-        disk.write(4096, "from b".getBytes(StandardCharsets.UTF_8));
+        embedded().failOver();
+        assertThat(lun.read(OFFSET, fromA.length)).isEqualTo(fromA);
+        assertThat(target(b)).isEqualTo(created);
+        b.sfo.must("target set demo vm --add 16M --volume tank");
+        IscsiTarget extended = target(b);
+        assertThat(extended.luns()).hasSize(2).startsWith(created.luns().get(0));
+        lun.write(OFFSET, fromB);
 
-        pair.a.start();
-        pair.backHome();
-        pair.until("all is well", pair::isNormal);
-        assertThat(target(pair.a)).isEqualTo(two);
-        assertThat(new String(disk.read(4096, 6), StandardCharsets.UTF_8)).isEqualTo("from b");
+        cluster.failBack(b);
+        assertThat(target(a)).isEqualTo(extended);
+        assertThat(lun.read(OFFSET, fromB.length)).isEqualTo(fromB);
 
-        assertThat(pair.a.sfo("cdp", "destroy", Pair.GROUP + "/tank", "-y").exit())
-                .isEqualTo(2);
-        assertThat(pair.a.must("target", "destroy", Pair.GROUP, "vm", "-y").text())
-                .contains("LUN files were not deleted");
-        assertThat(targets(pair.a)).isEmpty();
-        Reply again = pair.a.must("target", "create", Pair.GROUP, "vm", "--volume", "tank", "--size", "16M");
-        assertThat(again.text()).contains("reused", "tank/luns/vm-1");
-        EmbeddedClient.Handle found =
-                client.disk(Pair.ADDRESS, vm.iqn(), target(pair.a).luns().get(0));
-        assertThat(new String(found.read(4096, 6), StandardCharsets.UTF_8)).isEqualTo("from b");
+        a.sfo.expect(2, "cdp destroy demo/tank -y");
+        assertThat(a.sfo.must("target destroy demo vm -y").text()).contains("LUN files were not deleted");
+        assertThat(targets(a)).isEmpty();
+        assertThat(a.sfo.must(CREATE).text()).contains("reused", "tank/luns/vm-1");
+        lun = client.disk(ADDRESS, created.iqn(), target(a).luns().get(0));
+        assertThat(lun.read(OFFSET, fromB.length)).isEqualTo(fromB);
     }
 
-    private static JsonNode targets(Appliance appliance) {
-        return appliance.must("target", "list", Pair.GROUP).json().path(Pair.GROUP);
+    private static JsonNode targets(Node node) {
+        return node.sfo.must("target list demo").json().path(GROUP);
     }
 
-    private static IscsiTarget target(Appliance appliance) {
-        return Json.MAPPER.convertValue(targets(appliance).path(0), IscsiTarget.class);
+    private static IscsiTarget target(Node node) {
+        return Json.MAPPER.convertValue(targets(node).path(0), IscsiTarget.class);
     }
 }

@@ -2,238 +2,160 @@ package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import com.fasterxml.jackson.databind.JsonNode;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import sfo.agent.lab.Sfo;
-import sfo.it.harness.Appliance;
-import sfo.it.harness.Pair;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Scenario;
 import sfo.it.harness.Reply;
 import sfo.it.harness.Tree;
 import sfo.it.harness.WireWatch;
 import sfo.testing.LongTest;
 
-/** I1 where the operator is not the majority: three appliances, and an address that travels. */
+/** With three members, a failover needs a majority. */
 @Tag("I1")
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Timeout(240)
 @LongTest
-class ThreeIT {
-    private Pair three;
-    private Appliance c;
-
-    @BeforeAll
-    void aServes(@TempDir Path folder) {
-        three = Pair.off(folder, "a", "b", "c");
-        c = three.appliance("c");
-        three.all.forEach(Appliance::start);
-        three.createEmptyGroup();
-    }
+class ThreeIT extends Scenario {
+    private Node c;
 
     @BeforeEach
-    void allIsWell() {
-        three.all.stream().filter(one -> !one.runs()).forEach(Appliance::start);
-        three.until("one view", three::allUp);
-        three.until("a serves, or gets it back", () -> {
-            for (Appliance survivor : List.of(three.b, c)) {
-                if (three.serves(survivor)) {
-                    survivor.sfo("undo", Pair.GROUP);
-                }
-            }
-            return three.serves(three.a);
-        });
-        three.until("a serves, and each of the others would", this::isNormal);
-    }
-
-    @AfterAll
-    void end() {
-        if (three != null) {
-            three.close();
-        }
-    }
-
-    private boolean isNormal() {
-        return three.state(three.a).equals("NORMAL") && standsReady(three.b) && standsReady(c) && three.allUp();
-    }
-
-    private boolean standsReady(Appliance one) {
-        return three.state(one).equals("STANDING_BY")
-                && one.sfo("check", Pair.GROUP).exit() == 0;
-    }
-
-    private static String claim(Pair pair, Appliance one) {
-        return pair.group(one).path("claim").toString();
+    void serveGroup() {
+        reuse(simulatedHosts().nodes("a", "b", "c").withoutVolume());
+        c = cluster.node("c");
+        c.sfo.awaitState("STANDING_BY");
+        c.sfo.awaitCheck();
     }
 
     @RepeatedTest(3)
-    void ofTwoThatCommandAtTheSameMomentOneWinsAndTheOtherIsToldWhoDid() throws Exception {
-        // on a busy machine one may be told before it begins
-        while (!bothCommandAndOneWins()) {
-            allIsWell();
+    void oneOfTwoConcurrentFailoversWins() {
+        // Every round is checked, but it counts only if the commands overlapped.
+        while (!raceTwoFailovers()) {
+            serveGroup();
         }
     }
 
-    /** Whether the loser had begun when the other won: else it proves that this one lives. */
-    private boolean bothCommandAndOneWins() throws Exception {
-        String reason = " at " + System.nanoTime();
-        three.cutPower(three.a);
-        Tree b = three.tree(three.b);
-        Tree treeOfC = three.tree(c);
-        try (WireWatch watch = WireWatch.of(three)) {
-            CompletableFuture<Reply> onB = three.b.typed("failover", Pair.GROUP, "--reason", "typed on b" + reason);
-            CompletableFuture<Reply> onC = c.typed("failover", Pair.GROUP, "--reason", "typed on c" + reason);
-            Reply ofB = onB.get(60, TimeUnit.SECONDS);
-            Reply ofC = onC.get(60, TimeUnit.SECONDS);
-            System.out.println("b: " + ofB.exit() + " " + ofB.codes() + ", c: " + ofC.exit() + " " + ofC.codes());
-            assertThat(List.of(ofB.exit(), ofC.exit())).as("%s %s", ofB, ofC).containsOnlyOnce(0);
+    /** Returns whether the loser had begun before the winner served. */
+    private boolean raceTwoFailovers() {
+        String reason = "race-" + System.nanoTime() + "-on-";
+        a.cutPower();
+        Map<Node, Tree> before = Map.of(b, embedded().tree(b), c, embedded().tree(c));
+        WireWatch watch = embedded().watch();
+        CompletableFuture<Reply> onB = b.sfo.begin("failover demo --reason", reason + b);
+        CompletableFuture<Reply> onC = c.sfo.begin("failover demo --reason", reason + c);
+        assertThat(List.of(onB.join(), onC.join()))
+                .filteredOn(reply -> reply.exit() == 0)
+                .hasSize(1);
 
-            Appliance winner = ofB.exit() == 0 ? three.b : c;
-            Appliance loser = winner == c ? three.b : c;
-            Reply lost = winner == c ? ofB : ofC;
-            boolean begun = lost.exit() != 3;
-            if (begun) {
-                assertThat(lost.exit()).as("%s", lost).isEqualTo(7);
-                assertThat(lost.text()).contains("another claim came first", "-" + winner.name());
-            } else {
-                assertThat(lost.codes()).as("%s", lost).containsAnyOf("PEER-ALIVE", "ADDRESS-ANSWERS");
-            }
-            assertThat(watch.everHeld()).isSubsetOf("a", winner.name());
-            assertThat(watch.worst()).isLessThanOrEqualTo(1);
-            assertThat(three.onTheWire()).containsExactly(winner.name());
-            assertThat((loser == c ? treeOfC : b).differences(three.tree(loser)))
-                    .isEmpty();
-            three.until("both know of one claim", () -> claim(three, winner).equals(claim(three, loser)));
-            assertThat(three.state(winner)).isEqualTo("FAILED_OVER");
-            assertThat(three.state(loser)).isEqualTo("STANDING_BY");
-            assertThat(winner.must("history", Pair.GROUP).out()).contains("typed on " + winner.name() + reason);
-            assertThat(loser.must("history", Pair.GROUP).out()).doesNotContain("typed on " + loser.name() + reason);
-            return begun;
+        boolean bWon = onB.join().exit() == 0;
+        Node winner = bWon ? b : c;
+        Node loser = bWon ? c : b;
+        Reply lost = (bWon ? onC : onB).join();
+        boolean overlapped = lost.exit() != 3;
+        if (overlapped) {
+            assertThat(lost.exit()).as("%s", lost).isEqualTo(7);
+            assertThat(lost.text()).contains("another claim came first", "-" + winner);
+        } else {
+            assertThat(lost.codes()).as("%s", lost).containsAnyOf("PEER-ALIVE", "ADDRESS-ANSWERS");
         }
+        watch.assertOneAtATime(winner);
+        assertThat(embedded().answering()).containsExactly(winner);
+        Objects.requireNonNull(before.get(loser)).assertUnchangedIn(embedded().tree(loser));
+        loser.sfo.awaitClaim(winner.sfo.status().claim());
+        assertThat(winner.sfo.status().state()).isEqualTo("FAILED_OVER");
+        assertThat(loser.sfo.status().state()).isEqualTo("STANDING_BY");
+        assertThat(winner.sfo.history().toString()).contains(reason + winner);
+        assertThat(loser.sfo.history().toString()).doesNotContain(reason + loser);
+        return overlapped;
     }
 
     @Test
-    void oneAloneIsRefusedUntilAnOperatorGivesTheReasonInWords() {
-        three.cutPower(c);
-        three.cutPower(three.a);
-        Tree before = three.tree(three.b);
-        String claim = claim(three, three.b);
-        Reply refused = three.b.sfo("failover", Pair.GROUP);
-        assertThat(refused.exit()).as("%s", refused).isEqualTo(3);
-        assertThat(refused.codes()).containsExactly("NO-MAJORITY");
-        assertThat(refused.json().path("reasons").path(0).path("text").asText())
+    void loneMemberNeedsAnOverride() {
+        c.cutPower();
+        a.cutPower();
+        Tree before = embedded().tree(b);
+        JsonNode claim = b.sfo.status().claim();
+        assertThat(assertNoMajority().json().at("/reasons/0/text").asText())
                 .contains("1 of 3 voters acknowledged", "2 are required");
-        assertThat(before.differences(three.tree(three.b))).isEmpty();
-        assertThat(claim(three, three.b)).isEqualTo(claim);
-        assertThat(three.onTheWire()).isEmpty();
+        before.assertUnchangedIn(embedded().tree(b));
+        assertThat(b.sfo.status().claim()).isEqualTo(claim);
 
-        three.b.must("failover", Pair.GROUP, "--override", "the rack of a and c burnt down");
-        assertThat(three.onTheWire()).containsExactly("b");
-        assertThat(three.b.must("history", Pair.GROUP).out()).contains("override: the rack of a and c burnt down");
-        assertThat(overridden()).as("shown until it is acknowledged").isTrue();
+        String reason = "the rack of a and c burnt down";
+        b.sfo.must("failover demo --override", reason);
+        WireWatch watch = embedded().watch();
+        assertThat(b.sfo.history().toString()).contains("override: " + reason);
+        assertThat(findingsOfB()).contains(reason);
 
-        try (WireWatch watch = WireWatch.of(three)) {
-            three.a.start();
-            c.start();
-            three.until("one view of three", three::allUp);
-            three.until(
-                    "all know of b's claim",
-                    () -> three.all.stream().allMatch(one -> claim(three, one).equals(claim(three, three.b))));
-            assertThat(three.state(three.a)).isEqualTo("STANDING_BY");
-            assertThat(watch.everHeld()).containsExactly("b");
-            assertThat(watch.gaps()).isZero();
-        }
-        assertThat(overridden()).isTrue();
-        three.b.must("resolve", Pair.GROUP, "--reason", "a and c are well");
-        assertThat(overridden()).isFalse();
+        cluster.start();
+        cluster.nodes().forEach(node -> node.sfo.awaitClaim(b.sfo.status().claim()));
+        assertThat(a.sfo.status().state()).isEqualTo("STANDING_BY");
+        watch.assertUninterrupted(b);
+        assertThat(findingsOfB()).contains(reason);
+        b.sfo.must("resolve demo --reason", "a and c are back");
+        assertThat(findingsOfB()).doesNotContain(reason);
     }
 
-    private boolean overridden() {
-        return three.group(three.b).path("reasons").findValuesAsText("text").stream()
-                .anyMatch(text -> text.contains("the rack of a and c burnt down"));
+    private String findingsOfB() {
+        return b.sfo.status().group().path("reasons").toString();
     }
 
-    /** The cluster takes no new incarnation of b in while it can't reach c: nothing that matters depends on that. */
+    private Reply assertNoMajority() {
+        Reply reply = b.sfo.expect(3, "failover demo");
+        assertThat(reply.codes()).containsExactly("NO-MAJORITY");
+        assertThat(embedded().answering()).isEmpty();
+        return reply;
+    }
+
+    /** Akka admits no new incarnation while a member is unreachable. */
     @Test
-    void whileOneIsDeadTheAgentOfAnotherIsReplacedAndNothingThatIsServedIsTouched() {
-        three.cutPower(c);
-        try (WireWatch watch = WireWatch.of(three)) {
-            three.b.terminate();
-            three.b.start();
-            three.until(
-                    "b lacks only the vote of c",
-                    () -> Sfo.lacksOnlyMajority(three.b.sfo("check", Pair.GROUP).json()));
-            three.until(
-                    "a hears b", () -> !three.a.sfo("check", Pair.GROUP).out().contains("b is not responding"));
-            three.a.terminate();
-            three.a.start();
-            three.until("a serves, as before", () -> three.serves(three.a));
-            assertThat(watch.gaps()).isZero();
-            assertThat(watch.everHeld()).containsExactly("a");
-        }
-        c.start();
-        three.until("one view of three", three::allUp);
+    void agentsRestartWhileAThirdMemberIsDown() {
+        c.cutPower();
+        WireWatch watch = embedded().watch();
+        b.stopAgent();
+        b.start();
+        b.sfo.awaitCheck(check -> check.blockers().equals(List.of("NO-MAJORITY")));
+        a.sfo.awaitCheck(check -> !check.out().contains("b is not responding"));
+        a.stopAgent();
+        a.start();
+        a.sfo.awaitServing();
+        watch.assertUninterrupted(a);
+        cluster.start();
     }
 
-    /** What it acknowledged before it may have forgotten. */
+    /** It may have forgotten an earlier vote. */
     @Test
-    void oneThatLostItsJournalVotesForNobodyUntilItsOperatorSaysSo() throws IOException {
-        three.cutPower(three.a);
-        c.terminate();
-        try (Stream<Path> journal = Files.list(c.data().resolve("journal"))) {
-            for (Path file : journal.toList()) {
-                Files.delete(file);
-            }
-        }
+    void memberThatLostItsJournalVotesOnlyAfterResolve() {
+        a.cutPower();
+        c.stopAgent();
+        c.output("find", c.data() + "/journal", "-type", "f", "-delete");
         c.start();
-        three.until(
-                "c says so",
-                () -> three.group(c)
-                        .path("waiting")
-                        .asText()
-                        .contains("permanently lost, run: sfo resolve " + Pair.GROUP));
-        Reply forgotten = three.b.sfo("failover", Pair.GROUP);
-        assertThat(forgotten.codes()).as("%s", forgotten).containsExactly("NO-MAJORITY");
-        assertThat(three.onTheWire()).isEmpty();
+        c.sfo.awaitWaiting("permanently lost, run: sfo resolve demo");
+        assertNoMajority();
 
-        c.must("resolve", Pair.GROUP, "--reason", "a is gone for good");
-        three.b.must("failover", Pair.GROUP);
-        assertThat(three.onTheWire()).containsExactly("b");
+        c.sfo.must("resolve demo --reason", "a is gone for good");
+        b.sfo.must("failover demo");
+        assertThat(embedded().answering()).containsExactly(b);
     }
 
     @Test
-    void theVoteOfOneWhoseAgentWasReplacedWhileTheHolderIsDeadCounts() {
-        three.cutPower(three.a);
-        c.terminate();
-        Reply alone = three.b.sfo("failover", Pair.GROUP);
-        assertThat(alone.codes()).as("%s", alone).containsExactly("NO-MAJORITY");
+    void agentThatRestartedDuringTheOutageVotes() {
+        a.cutPower();
+        c.stopAgent();
+        assertNoMajority();
         c.start();
-        three.until("c knows the group", () -> three.state(c).equals("STANDING_BY"));
-        // b's actor system has to find the one of c first
-        three.until(
-                "it counts",
-                () -> three.serves(three.b)
-                        || three.b.sfo("failover", Pair.GROUP).exit() == 0);
-        assertThat(three.onTheWire()).containsExactly("b");
-        three.until("c knows of b's claim", () -> claim(three, c).equals(claim(three, three.b)));
+        c.sfo.awaitState("STANDING_BY");
+        b.sfo.whenReady("failover demo");
+        assertThat(embedded().answering()).containsExactly(b);
+        c.sfo.awaitClaim(b.sfo.status().claim());
 
-        // and whoever holds it now fails in turn
-        three.a.start();
-        three.until("one view of three", three::allUp);
-        three.cutPower(three.b);
-        c.must("failover", Pair.GROUP);
-        assertThat(three.onTheWire()).containsExactly("c");
+        cluster.start();
+        b.cutPower();
+        c.sfo.must("failover demo");
+        assertThat(embedded().answering()).containsExactly(c);
     }
 }
