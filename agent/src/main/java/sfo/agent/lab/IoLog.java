@@ -3,24 +3,27 @@ package sfo.agent.lab;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 
 /**
- * A client's latest error, and the completion times of its successful I/Os, in order, on the {@link System#nanoTime()}
+ * A client's errors, and the completion times of its successful I/Os, in order, on the {@link System#nanoTime()}
  * clock.
  */
 public final class IoLog {
     private final List<Long> good = new ArrayList<>();
-    private Optional<String> error = Optional.empty();
+    private final NavigableMap<Long, String> errors = new TreeMap<>();
 
-    synchronized void good(long nanos) {
+    public synchronized void good(long nanos) {
         good.add(nanos);
         notifyAll();
     }
 
-    synchronized void failed(String why) {
-        error = Optional.of(why);
+    public synchronized void failed(String why) {
+        errors.put(System.nanoTime(), why);
     }
 
     public synchronized int count() {
@@ -28,7 +31,16 @@ public final class IoLog {
     }
 
     public synchronized Optional<String> lastError() {
-        return error;
+        return Optional.ofNullable(errors.lastEntry()).map(Map.Entry::getValue);
+    }
+
+    public synchronized List<String> errorsAfter(long nanos) {
+        return List.copyOf(errors.tailMap(nanos).values());
+    }
+
+    /** The end of the latest good I/O. */
+    public synchronized OptionalLong last() {
+        return good.isEmpty() ? OptionalLong.empty() : OptionalLong.of(good.get(good.size() - 1));
     }
 
     /** The end of the first good I/O after {@code nanos}; empty if there was none yet. */

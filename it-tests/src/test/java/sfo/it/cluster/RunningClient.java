@@ -3,6 +3,8 @@ package sfo.it.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
 import sfo.agent.lab.Workload;
 
 /** A started workload, and the check of the changes that were acknowledged to it. */
@@ -24,6 +26,28 @@ public record RunningClient(Workload workload) {
     public Duration longestWait(long since) {
         return workload.log().longestGap(since);
     }
+    /** @param since a value of {@link System#nanoTime} */
+    public List<String> errors(long since) {
+        return workload.log().errorsAfter(since);
+    }
+
+    /** One line with the longest wait, which may not have ended yet, and the errors. Call it while the workload runs. */
+    public String report(long since) {
+        long last = workload.log().last().orElse(since);
+        long ended = count() > 1 && last - since > 0 ? longestWait(since).toNanos() : 0;
+        long current = System.nanoTime() - last;
+        List<String> errors = errors(since);
+        return String.format(
+                        Locale.ROOT,
+                        "%-20s %s %5.1f s, errors: %d %s",
+                        workload.name(),
+                        current > ended ? "still waiting" : "longest wait ",
+                        Math.max(current, ended) / 1e9,
+                        errors.size(),
+                        String.join("; ", errors.stream().distinct().limit(3).toList()))
+                .strip();
+    }
+
     /** Stops the workload, and reads every acknowledged change through a new connection. */
     public Workload.Verdict verify() {
         workload.stop();
