@@ -11,6 +11,8 @@ for pair in "$@"; do
   [ -e "${pair%%:*}" ] || mkdir -p "${pair%%:*}"
   mount --bind "${pair%%:*}" "${pair#*:}"
 done
+# As systemd does. The mounts were made private first, so nothing propagates to the real machine.
+mount --make-rshared /
 ip link set lo up
 exec 3<&0 </dev/null
 trap 'exit 0' TERM
